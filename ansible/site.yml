@@ -54,6 +54,16 @@
         name: etcd
         tasks_from: roll.yml
 
+- name: Configure the buckets
+  hosts: postgres
+  strategy: freehold.platform.freehold
+  force_handlers: true
+  become: true
+  any_errors_fatal: true
+  gather_facts: false
+  roles:
+    - role: swift
+
 - name: Configure PostgreSQL and PgBouncer
   hosts: postgres
   strategy: freehold.platform.freehold

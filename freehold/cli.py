@@ -412,6 +412,18 @@ def _token(inventory: str) -> None:
 
 
 @freehold.command(
+    "bucket",
+    panel=OPERATE,
+    params=[Argument(["name"], envvar="BUCKET", example="pictures", help="Name in topology_buckets."), INVENTORY],
+)
+def _bucket(inventory: str, name: str) -> None:
+    """Print the address and key of a bucket, as variables for the `aws` command and for boto3."""
+    from freehold import buckets
+
+    buckets.show(inventory, name)
+
+
+@freehold.command(
     "cost",
     panel=OPERATE,
     params=[

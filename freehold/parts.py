@@ -26,11 +26,11 @@ class Part:
     run: Callable[[Phase], Result]
 
 
-def _in_lab(name: str, *paths: str) -> Callable[[Phase], Result]:
-    """Return what runs the slow tests of a part, in a lab that has a host for each job."""
+def _in_lab(name: str, *paths: str, layout: str = "nine") -> Callable[[Phase], Result]:
+    """Return what runs the slow tests of a part, by default in a lab that has a host for each job."""
 
     def run(current: Phase) -> Result:
-        return testing.in_whole_lab(f"part {name}", paths, current, {PART: name}, "nine")
+        return testing.in_whole_lab(f"part {name}", paths, current, {PART: name}, layout)
 
     return run
 
@@ -78,6 +78,7 @@ PARTS: dict[str, Part] = {
     ),
     "hosts": Part("app hosts that are added, removed, lost and replaced", _in_lab("hosts", "tests/operations")),
     "stores": Part("hosts that are added to and removed from the stores", _in_lab("stores", "tests/operations")),
+    "buckets": Part("buckets with quotas, a power cut and a lost disk", _in_lab("buckets", "tests/system", layout="three")),
     "servers": Part("three servers like those of a cloud, installed as the documentation describes", _servers),
     "upgrade": Part("a lab of the first release, upgraded while it is in use", _upgrade),
     "package": Part("a lab that `freehold up` builds after `pip install`", _package),

@@ -31,6 +31,7 @@ PARTS = {
     "pgbouncer": "pgbouncer.service",
     "valkey-server": "freehold-valkey.target",
     "rabbitmq-server": "rabbitmq-server.service",
+    "python3-swift": "swift.service",
     "docker-registry": "docker-registry.service",
     "podman": "freehold-prune-images.timer",
     "haproxy": "h*proxy.service",  # haproxy at the edge, host-proxy elsewhere
@@ -41,7 +42,7 @@ PARTS = {
     "syslog-ng-core": "syslog-ng.service",
 }
 # Services of parts that Debian does not have, and those with another name than the unit above.
-SERVICES = ("keycloak", "jaeger", "victorialogs", "oauth2-proxy", "grafana", "valkey-*")
+SERVICES = ("keycloak", "jaeger", "victorialogs", "oauth2-proxy", "grafana", "valkey-*", "swift-gateway")
 
 SCALING = ("freehold-autoscaler", "freehold-replicas")
 # `or` drops rows on its right whose labels are on its left too. It compares the metric's name only where `on` has it.

@@ -159,6 +159,9 @@ registry:
     says: ["services: the archive /nowhere does not exist on the controller"]
 podman: []
 host_proxy:
+  - change: {egress: [storage]}
+    vars: {swift_secret: ""}
+    says: [a service has the egress storage, Set swift_secret]
   - vars: {host_proxy_replica_slots: 12}
     says: [host_proxy_replica_slots must be between 1 and 9 (it is 12)]
 service:
@@ -349,3 +352,12 @@ grafana:
 syslog_ng:
   - vars: {syslog_ng_buffer_mb: 8}
     says: [syslog_ng_buffer_mb must be at least 16 (it is 8)]
+swift:
+  - vars: {topology_buckets: [{name: My_Files}, {name: "uploads\n"}]}
+    says: [a name must have 3 to 63 lowercase letters, "My_Files, uploads"]
+  - vars: {topology_buckets: [{name: backups}]}
+    says: [the platform reserves the name backups]
+  - vars: {topology_buckets: [{name: uploads}, {name: uploads, quota_mb: -1}]}
+    says: [names must be unique, quota_mb must be 0 or more (it is -1)]
+  - vars: {topology_access: []}
+    says: [topology_access must open port 6200 and 9443]

@@ -7,4 +7,4 @@ fleet_aws_disk_gb: 16
 fleet_volumes:
   - name: data
     size_mb: 102400
-    paths: [/var/lib/etcd, /var/lib/postgresql, /var/lib/rabbitmq, /var/lib/valkey]
+    paths: [/var/lib/etcd, /var/lib/postgresql, /var/lib/rabbitmq, /var/lib/swift, /var/lib/valkey]

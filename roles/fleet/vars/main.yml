@@ -158,6 +158,7 @@ __fleet_volume_users:
   /var/lib/postgresql: [postgres, 802, /bin/bash]
   /var/lib/rabbitmq: [rabbitmq, 803, /usr/sbin/nologin]
   /var/lib/valkey: [valkey, 804, /usr/sbin/nologin]
+  /var/lib/swift: [swift, 805, /usr/sbin/nologin]
 __fleet_volume_sources: "{{ __fleet_aws_disks | map(attribute='source') }}"
 __fleet_volume_host_rules:
   - that: __fleet_volume_sources | select | length == fleet_volumes | length

@@ -49,6 +49,11 @@ __host_proxy_identity_gateways: >-
      | map(attribute='number')
      | map('regex_replace', '^(.*)$', topology_service_network_prefix ~ '.\1.1') }}
 
+__host_proxy_storage_gateways: >-
+  {{ __host_proxy_services | selectattr('egress', 'contains', 'storage')
+     | map(attribute='number')
+     | map('regex_replace', '^(.*)$', topology_service_network_prefix ~ '.\1.1') }}
+
 # Stores for traces and logs on this host, and the one for traces wherever it is.
 __host_proxy_stores: "{{ topology_stores | selectattr('hosts', 'contains', inventory_hostname) }}"
 __host_proxy_traces: "{{ topology_stores | selectattr('name', 'eq', 'jaeger') | first }}"
@@ -75,6 +80,9 @@ __host_proxy_files:
     validate: haproxy -c -f %s
 
 __host_proxy_rules:
+  - that: topology_storage_hosts | length > 0 or __host_proxy_storage_gateways | length == 0
+    msg: >-
+      services: a service has the egress storage, but no host stores buckets. Set swift_secret (docs/how-to/buckets.md).
   - that: groups['postgres'] | default([]) | length > 0
     msg: >-
       The group postgres is empty or missing. The host proxy of {{ inventory_hostname }} connects services to its hosts.

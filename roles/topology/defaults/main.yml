@@ -70,6 +70,9 @@ topology_ports:
   rabbitmq_management: 15671
   rabbitmq_distribution: 25672
   epmd: 4369
+  storage: 9443
+  storage_peer: 6200
+  storage_out: 15490
   registry: 5443
   host_proxy: 8443
   postgres_read_write: 15432
@@ -114,6 +117,7 @@ topology_certificate_ports:
   pgbouncer: ["postgres:6432"]
   prometheus: [9090]
   rabbitmq: [5671, 15671, 15691]
+  swift: [9443]
   valkey: [7000, 7001, 7100, 7101]
 
 # The access matrix. The firewall of every host is generated from it, and denies everything else. `from` names tiers,
@@ -140,6 +144,8 @@ topology_access:
   - {from: [data, broker], to: rabbitmq, ports: [4369, 6000-6100, 15671, 25672, 35672-35682],
      why: RabbitMQ's cluster and its command line}
   - {from: [app], to: rabbitmq, ports: [5671], why: publishers and workers}
+  - {from: [data], to: postgres, ports: [6200], why: copies of the buckets}
+  - {from: [edge, app], to: postgres, ports: [9443], why: buckets}
   - {from: [app, controller], to: registry, ports: [5443], why: images}
   - {from: [ops], to: all, ports: [8405, 8406, 9100], why: metrics of hosts and HAProxy}
   - {from: [ops], to: rabbitmq, ports: [15691], why: metrics of RabbitMQ}
@@ -161,6 +167,7 @@ topology_endpoints:
   names: {resolvers: true, ports: [53]}
   postgres: {gateway: true, ports: [15432, 15433]}
   rabbitmq: {tiers: [data, broker], ports: [5671]}
+  storage: {gateway: true, ports: [15490]}
   traces: {gateway: true, ports: [15418]}
   valkey: {tiers: [data, shard], ports: [7000, 7001, 7100, 7101]}
 
@@ -202,6 +209,23 @@ topology_loki_hosts: >-
 topology_log_search_hosts: >-
   {{ topology_loki_hosts if query('ansible.builtin.fileglob', topology_state_dir ~ '/artifacts/oauth2-proxy-*')
   and oauth2_proxy_client_secret | default('') and oauth2_proxy_cookie_secret | default('') else [] }}
+
+# Buckets with the S3 API (docs/how-to/buckets.md). The default has the pictures of the sample shop.
+topology_buckets: [{name: pictures, public: true, quota_mb: 1024}]
+
+# Secret key of each bucket. Its access key is `NAME:freehold`.
+topology_bucket_keys: >-
+  {%- set keys = {} -%}
+  {%- for name in topology_buckets | map(attribute='name') | map('string') + ['backups'] -%}
+  {%- set _ = keys.update({name: ((name ~ ':' ~ swift_secret | default('')) | hash('sha256'))[:40]}) -%}
+  {%- endfor -%}
+  {{ keys }}
+
+# Hosts that store the buckets: those of PostgreSQL without its read replicas. None, if `swift_secret` is not set or
+# `topology_ports` lacks the ports.
+topology_storage_hosts: >-
+  {{ groups['postgres'] | default([]) | difference(groups['replica'] | default([])) | sort
+     if swift_secret | default('') and 'storage' in topology_ports else [] }}
 
 # Share of requests that are traced, from 0 to 1. The edge chooses them. Errors are always traced.
 topology_traces_ratio: 0.01

@@ -135,6 +135,9 @@ argument_specs:
           rabbitmq_management: 15671
           rabbitmq_distribution: 25672
           epmd: 4369
+          storage: 9443
+          storage_peer: 6200
+          storage_out: 15490
           registry: 5443
           host_proxy: 8443
           postgres_read_write: 15432
@@ -187,6 +190,7 @@ argument_specs:
           pgbouncer: ["postgres:6432"]
           prometheus: [9090]
           rabbitmq: [5671, 15671, 15691]
+          swift: [9443]
           valkey: [7000, 7001, 7100, 7101]
       topology_access:
         description: The access matrix, from which the firewall of every host is generated. Everything else is denied.
@@ -319,6 +323,8 @@ argument_specs:
             ports:
               - 5671
             why: publishers and workers
+          - {from: [data], to: postgres, ports: [6200], why: copies of the buckets}
+          - {from: [edge, app], to: postgres, ports: [9443], why: buckets}
           - from:
               - app
               - controller
@@ -438,6 +444,7 @@ argument_specs:
               - broker
             ports:
               - 5671
+          storage: {gateway: true, ports: [15490]}
           traces:
             gateway: true
             ports:
@@ -525,6 +532,44 @@ argument_specs:
         default: >-
           {{ groups['jaeger'] | default([]) | sort
              if query('ansible.builtin.fileglob', topology_state_dir ~ '/artifacts/jaeger-*') else [] }}
+      topology_buckets:
+        description: >-
+          Buckets with the S3 API (docs/how-to/buckets.md). The default has the pictures of the sample shop.
+        type: list
+        elements: dict
+        default: [{name: pictures, public: true, quota_mb: 1024}]
+        options:
+          name:
+            description: Name of the bucket.
+            type: str
+            required: true
+          quota_mb:
+            description: Maximum size of all its objects, in MiB. With 0, only the disk limits it.
+            type: int
+            default: 0
+          public:
+            description: Whether everybody can read its objects, at C(/files/NAME/KEY).
+            type: bool
+            default: false
+      topology_bucket_keys:
+        description: >-
+          Secret key of each bucket. Its access key is C(NAME:freehold).
+        type: dict
+        default: >-
+          {%- set keys = {} -%}
+          {%- for name in topology_buckets | map(attribute='name') | map('string') + ['backups'] -%}
+          {%- set _ = keys.update({name: ((name ~ ':' ~ swift_secret | default('')) | hash('sha256'))[:40]}) -%}
+          {%- endfor -%}
+          {{ keys }}
+      topology_storage_hosts:
+        description: >-
+          Hosts that store the buckets: those of PostgreSQL without its read replicas. None, if C(swift_secret) is not
+          set or C(topology_ports) lacks the ports.
+        type: list
+        elements: str
+        default: >-
+          {{ groups['postgres'] | default([]) | difference(groups['replica'] | default([])) | sort
+             if swift_secret | default('') and 'storage' in topology_ports else [] }}
       topology_traces_ratio:
         description: Share of requests that are traced, from 0 to 1. The edge chooses them. Errors are always traced.
         type: float

@@ -12,4 +12,5 @@
     topology_jaeger_hosts: "{{ topology_jaeger_hosts }}"
     topology_loki_hosts: "{{ topology_loki_hosts }}"
     topology_log_search_hosts: "{{ topology_log_search_hosts }}"
+    topology_storage_hosts: "{{ topology_storage_hosts }}"
     topology_services: "{{ topology_services }}"

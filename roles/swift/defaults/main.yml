@@ -1,0 +1,4 @@
+---
+swift_reserved_mb: 2048
+
+swift_secret: ""

@@ -1,0 +1,50 @@
+---
+# Debian's packages with Swift's services would add uWSGI and a second syslog server.
+# libisal2 computes the checksums that the `aws` command sends.
+__swift_packages: [haproxy, libisal2, memcached, nftables, python3-swift, rsync]
+__swift_program: /usr/local/lib/freehold/swift-node
+__swift_data: /var/lib/swift
+__swift_certificate: "{{ topology_pki_dir }}/swift.pem"
+
+# Swift knows each host by an address on loopback. Its own servers listen on the address of this host. The gateway
+# listens on the others, and forwards connections with TLS.
+__swift_prefix: 127.0.7
+__swift_nodes: >-
+  {{ dict(topology_storage_hosts | zip(range(1, 255) | map('regex_replace', '^', __swift_prefix ~ '.'))) }}
+__swift_address: "{{ __swift_nodes[inventory_hostname] }}"
+__swift_peers: "{{ topology_storage_hosts | reject('eq', inventory_hostname) }}"
+__swift_ports: {object: 6201, container: 6202, account: 6203, proxy: 6204, rsync: 6205}
+__swift_cache_port: 6206
+__swift_node:
+  address: "{{ __swift_address }}"
+  peers: "{{ __swift_peers | map('extract', __swift_nodes) }}"
+  ports: "{{ __swift_ports }}"
+  cache_port: "{{ __swift_cache_port }}"
+
+__swift_buckets: "{{ topology_buckets + [{'name': 'backups'}] }}"
+__swift_admin_key: "{{ ('admin:' ~ swift_secret) | hash('sha256') }}"
+
+__swift_names: "{{ topology_buckets | map(attribute='name') | map('string') }}"
+__swift_bad_names: "{{ __swift_names | reject('match', '[a-z0-9][a-z0-9-]{1,61}[a-z0-9]\\Z') }}"
+__swift_reserved_names: [admin, auth, backups, files, healthcheck, info]
+__swift_bad_quotas: "{{ topology_buckets | map(attribute='quota_mb', default=0) | map('int') | select('lt', 0) }}"
+__swift_closed_ports: >-
+  {{ [topology_ports.storage, topology_ports.storage_peer]
+     | difference(topology_access | map(attribute='ports') | flatten | map('int')) | sort }}
+__swift_rules:
+  - that: __swift_bad_names | length == 0
+    msg: >-
+      topology_buckets: a name must have 3 to 63 lowercase letters, digits and hyphens, with no hyphen at either end (it
+      is {{ __swift_bad_names | join(', ') }}).
+  - that: __swift_names | intersect(__swift_reserved_names) | length == 0
+    msg: >-
+      topology_buckets: the platform reserves the name
+      {{ __swift_names | intersect(__swift_reserved_names) | sort | join(', ') }}. Choose another one.
+  - that: __swift_names | unique | length == __swift_names | length
+    msg: "topology_buckets: names must be unique (they are {{ __swift_names | join(', ') }})."
+  - that: __swift_bad_quotas | length == 0
+    msg: "topology_buckets: quota_mb must be 0 or more (it is {{ __swift_bad_quotas | join(', ') }})."
+  - that: topology_storage_hosts | length == 0 or __swift_closed_ports | length == 0
+    msg: >-
+      topology_access must open port {{ __swift_closed_ports | join(' and ') }} for buckets. Copy the rows with these
+      ports from roles/topology/defaults/main.yml.
