@@ -19,6 +19,7 @@ from freehold import paths
 from freehold.command import Command, Commands, hint
 from freehold.errors import MISUSED, UserError
 from freehold.lab_commands import lab
+from freehold.options import ADDRESSES, ANY_INVENTORY, HOST_NAME, INVENTORY, JSON, USER
 from freehold.parameters import MAKE, Argument, CommandLine, Number, OneOf, Option, SomeOf, Text
 from freehold.progress import ENDED_STATUS, end_commands, notes
 
@@ -27,10 +28,6 @@ SHELLS = ("bash", "fish", "zsh")
 COMPLETION = "_FREEHOLD_COMPLETE"  # the variable by which a shell asks for completions
 INTERRUPTED = 130
 MAX_LOG_LINES = 20000
-
-
-def _inventories() -> list[str]:
-    return sorted(path.name for path in (paths.project() / "inventories").iterdir() if path.is_dir())
 
 
 def _roles() -> list[str]:
@@ -55,30 +52,6 @@ def _parts() -> dict[str, str]:
     return {name: part.text for name, part in parts.PARTS.items()}
 
 
-class InventoryName(OneOf):
-    """A folder in inventories/, or one below these, such as `customers/shop`."""
-
-    def convert(self, value: str, param: click.Parameter | None, ctx: click.Context | None) -> str:
-        """Return the name. A shell that completes paths adds a slash."""
-        name = value.rstrip("/")
-        if name and paths.inventory(name).is_dir():
-            return name
-        return super().convert(name or '""', param, ctx)  # without a name, Ansible would read all inventories as one
-
-
-INVENTORY = Option(
-    ["--inventory"],
-    envvar="INVENTORY",
-    type=InventoryName("name", _inventories),
-    default="lab",
-    show_default=True,
-    example="production",
-    help="Folder in inventories/ that describes the hosts.",
-)
-# For commands that need none: scripts may give one to every command.
-ANY_INVENTORY = Option(["--inventory"], envvar="INVENTORY", type=INVENTORY.type, hidden=True, expose_value=False)
-JSON = Option(["--json", "as_json"], envvar="JSON", is_flag=True, help="Print JSON, for programs.")
-HOST_NAME = Text("name", r"[A-Za-z0-9.-]*", "contain only letters, digits, dots and hyphens")
 SERVICE_NAME = Text("name", r"[A-Za-z0-9@._-]*", "contain only letters, digits and @ . _ -")
 # The playbook checks the digest itself.
 IMAGE = Text("image", r"[a-z0-9][a-z0-9._/-]*@sha256:\w+", "be REPOSITORY@sha256:DIGEST")
@@ -98,7 +71,7 @@ def freehold() -> None:
         Argument(["name"], type=click.Path(path_type=Path), required=False, example="shop", help="Folder to create."),
         Option(
             ["--hosts"],
-            type=Text("addresses", r"[A-Za-z0-9.-]+([\s,]+[A-Za-z0-9.-]+)*", "be addresses with commas between them"),
+            type=ADDRESSES,
             default="",
             example="203.0.113.17,203.0.113.18,203.0.113.19",
             help="Addresses of your servers. Freehold writes an inventory for them.",
@@ -111,7 +84,7 @@ def freehold() -> None:
             example="production",
             help="Name of this inventory.",
         ),
-        Option(["--user"], default="root", show_default=True, example="admin", help="SSH user on these servers."),
+        USER,
         Option(["--domain"], example="shop.example.com", help="Name of your site, or none."),
         Option(
             ["--vip"],

@@ -8,10 +8,11 @@ from functools import partial
 import rich_click as click
 
 from freehold import paths, testing
-from freehold.cli import DEVELOP, INVENTORY, OPERATE, START, freehold
+from freehold.cli import DEVELOP, OPERATE, START, freehold
 from freehold.command import Command
 from freehold.lab_commands import lab
 from freehold.markdown import code, fill, head, row
+from freehold.options import INVENTORY
 from freehold.parameters import MAKE, Described
 
 PAGE = paths.HOME / "docs/reference/commands.md"
