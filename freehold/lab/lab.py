@@ -86,6 +86,7 @@ class Lab(LabState):
         return True
 
     def _wait(self, name: str, address: str) -> None:
+        network.keep_gateway(self)
         root = Path(podman("mount", hosts.container_of(self, name)).strip())
         ssh.wait(self, name, address, root)
 

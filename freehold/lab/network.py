@@ -9,6 +9,7 @@ import json
 import os
 import sys
 from collections.abc import Iterator
+from pathlib import Path
 
 from freehold.lab import debian, firewall, layouts
 from freehold.lab.machine import LabError, run
@@ -100,3 +101,14 @@ def remove(lab: LabState) -> None:
         podman("network", "rm", lab.network)
     with contextlib.suppress(LabError):  # the machine has no nftables, or was started anew
         run("nft", "delete", "table", "inet", lab.network)
+
+
+def keep_gateway(lab: LabState) -> None:
+    """Give the lab's bridge a MAC address that stays.
+
+    Otherwise it has that of one host's link. When this host loses power, the others cannot reach this machine until
+    their ARP entries expire, for up to half a minute.
+    """
+    for link in json.loads(run("ip", "-j", "-4", "address", "show", "to", f"{lab.prefix}.1", root=False)):
+        if name := link.get("ifname"):
+            run("ip", "link", "set", name, "address", Path("/sys/class/net", name, "address").read_text().strip())
