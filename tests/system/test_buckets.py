@@ -9,10 +9,10 @@ import time
 import uuid
 from collections.abc import Iterator
 from contextlib import closing
-from typing import Any
 from urllib.parse import quote
 
 import pytest
+from botocore.client import BaseClient
 from botocore.exceptions import ClientError
 
 from tests.support import buckets, health, watch
@@ -25,7 +25,7 @@ OBJECTS = "sudo find /var/lib/swift/disk/objects -name '*.data' -size -2 -exec g
 
 
 @pytest.fixture
-def s3() -> Iterator[Any]:
+def s3() -> Iterator[BaseClient]:
     with closing(buckets.client(buckets.access(PUBLIC))) as client:
         yield client
 
@@ -42,7 +42,9 @@ def lacking(site: Site, content: str) -> list[str]:
 
 
 @pytest.mark.parametrize("name", ["plain.txt", "Größe 1+1 %41?.txt"])
-def test_an_object_is_on_every_data_host_until_it_is_deleted(site: Site, s3: Any, folder: str, name: str) -> None:
+def test_an_object_is_on_every_data_host_until_it_is_deleted(
+    site: Site, s3: BaseClient, folder: str, name: str
+) -> None:
     s3.put_object(Bucket=PUBLIC, Key=folder + name, Body=folder, ContentType="text/html")
     assert buckets.contents(s3, folder) == {name: folder.encode()}
     watch.wait_for(lambda: lacking(site, folder))
@@ -53,7 +55,7 @@ def test_an_object_is_on_every_data_host_until_it_is_deleted(site: Site, s3: Any
         assert visitor.get(answer.url).status_code == 404
 
 
-def test_a_multipart_upload_is_read_back(site: Site, s3: Any, folder: str) -> None:
+def test_a_multipart_upload_is_read_back(site: Site, s3: BaseClient, folder: str) -> None:
     content = os.urandom(LARGE)
     s3.upload_fileobj(io.BytesIO(content), PUBLIC, f"{folder}large")
     assert s3.head_object(Bucket=PUBLIC, Key=f"{folder}large")["ETag"].endswith('-2"')
@@ -90,7 +92,7 @@ def test_visitors_can_neither_write_nor_list_nor_read_backups(site: Site) -> Non
     assert [answer.status_code for answer in answers] == [404, 404, 403, 403, 404, 404]
 
 
-def test_a_key_opens_no_other_bucket(s3: Any) -> None:
+def test_a_key_opens_no_other_bucket(s3: BaseClient) -> None:
     with pytest.raises(ClientError, match="NoSuch"):
         s3.copy_object(Bucket=PUBLIC, Key="copy", CopySource="backups/postgresql/backup/main/backup.info")
 
@@ -102,8 +104,8 @@ def test_other_users_of_a_host_do_not_reach_the_inner_servers(site: Site) -> Non
         site.ask(host, f"sudo -u nobody {question}")
 
 
-@pytest.mark.slow("3 minutes", "buckets")
-def test_a_quota_limits_uploads_and_a_bucket_can_become_private(site: Site, s3: Any, folder: str) -> None:
+@pytest.mark.slow("three minutes", "buckets")
+def test_a_quota_limits_uploads_and_a_bucket_can_become_private(site: Site, s3: BaseClient, folder: str) -> None:
     s3.put_object(Bucket=PUBLIC, Key=f"{folder}old", Body=bytes(2 << 20))
     try:
         watch.configure("swift", "postgres", topology_buckets=[{"name": PUBLIC, "quota_mb": 1}])
@@ -135,8 +137,10 @@ def test_the_aws_command_copies_and_signs(site: Site, folder: str) -> None:
     assert site.ask(site.groups["data"][0], script, seconds=600).endswith("\nsmall\n")
 
 
-@pytest.mark.slow("4 minutes", "buckets")
-def test_buckets_work_while_a_host_has_no_power_and_the_host_catches_up(site: Site, s3: Any, folder: str) -> None:
+@pytest.mark.slow("four minutes", "buckets")
+def test_buckets_work_while_a_host_has_no_power_and_the_host_catches_up(
+    site: Site, s3: BaseClient, folder: str
+) -> None:
     host = next(host for host in site.groups["data"] if host != site.vip_holder())
     for name in ("kept", "changed", "deleted"):
         s3.put_object(Bucket=PUBLIC, Key=folder + name, Body=b"before")
@@ -163,8 +167,8 @@ def test_buckets_work_while_a_host_has_no_power_and_the_host_catches_up(site: Si
     health.wait_until_whole(site)
 
 
-@pytest.mark.slow("3 minutes", "buckets")
-def test_a_host_with_an_empty_disk_gets_all_objects_and_lists(site: Site, s3: Any, folder: str) -> None:
+@pytest.mark.slow("three minutes", "buckets")
+def test_a_host_with_an_empty_disk_gets_all_objects_and_lists(site: Site, s3: BaseClient, folder: str) -> None:
     host = site.groups["data"][0]
     s3.put_object(Bucket=PUBLIC, Key=f"{folder}kept", Body=folder)
     site.ask(host, "sudo sh -ec 'systemctl stop swift; rm -r /var/lib/swift/disk; systemctl start swift'")

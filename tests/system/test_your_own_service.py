@@ -19,7 +19,7 @@ from urllib.error import HTTPError, URLError
 
 import pytest
 
-from tests.support import deploys, images, watch
+from tests.support import buckets, deploys, images, watch
 from tests.support.deploys import converge
 from tests.support.site import ROOT, HostError, Site
 from tests.system.test_observability import has_trace, otlp
@@ -74,7 +74,7 @@ class Hello:
             "metrics": "/metrics",
             "memory_mb": MEMORY_MB,
             "cpus": 0.25,
-            "egress": ["traces"],
+            "egress": ["storage", "traces"],
             "routes": [{"path": "/hello/", "timeout_ms": 1000}],
             "drain_seconds": 3,
         }
@@ -162,7 +162,7 @@ def test_it_is_watched_like_any_other(site: Site, hello: Hello) -> None:
 
 
 def test_it_reaches_what_its_egress_names_and_nothing_else(site: Site, hello: Hello) -> None:
-    """It names the way of traces, and neither the database nor the brokers."""
+    """It names buckets and traces, and neither the database nor the brokers."""
     assert hello.get()[0] == HTTPStatus.OK
     broker = site.addresses[site.groups["rabbitmq"][0]]
     for host in site.groups["app"]:
@@ -171,6 +171,9 @@ def test_it_reaches_what_its_egress_names_and_nothing_else(site: Site, hello: He
         post = f"curl -sS -m 5 -f -H 'Content-Type: application/json' -d @- http://{GATEWAY}:15418/v1/traces"
         site.ask(host, f"{inside} {post}", otlp(trace))
         watch.wait_for(partial(has_trace, site, trace), pause=0.5)
+        signer = buckets.client(buckets.access(buckets.PUBLIC) | {"AWS_ENDPOINT_URL": f"http://{GATEWAY}:15490"})
+        listing = signer.generate_presigned_url("list_objects", {"Bucket": buckets.PUBLIC})
+        assert "ListBucketResult" in site.ask(host, f"{inside} curl -sS -m 30 {shlex.quote(listing)}")
         for address, port in ((GATEWAY, 15432), (broker, 5671)):
             probe = shlex.quote(f"exec 3<>/dev/tcp/{address}/{port}")
             with pytest.raises(HostError):
