@@ -32,7 +32,8 @@ LAB_INVENTORY = "lab"
 ROLES_MINUTES, SYSTEM_MINUTES = 45, 70
 STARTED, UNTIL = "FREEHOLD_TESTS_STARTED", "FREEHOLD_TESTS_UNTIL"
 TOO_SLOW = "no time left on this machine"
-# The tier `system` tests these on the whole platform: dashboards, logs, traces, logins, images, replicas and metrics.
+# The tier `system` tests these on the whole platform: dashboards, logs, traces, logins, images, replicas and metrics,
+# and stores that lose a host during orders.
 SHOWN_BY_SYSTEM = {
     "grafana",
     "host_proxy",
@@ -43,8 +44,11 @@ SHOWN_BY_SYSTEM = {
     "pgbouncer",
     "podman",
     "prometheus",
+    "rabbitmq",
     "registry",
+    "swift",
     "syslog_ng",
+    "valkey",
     "victorialogs",
 }
 
