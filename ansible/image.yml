@@ -26,7 +26,7 @@
     fleet_image_roles:
       host: [base, pki, firewall, node_exporter, syslog_ng, etcd, patroni, pgbouncer, valkey, rabbitmq, podman,
              host_proxy, keycloak, jaeger, victorialogs, oauth2_proxy, registry, prometheus, alertmanager, grafana,
-             autoscaler, haproxy, keepalived, swift]
+             autoscaler, haproxy, keepalived, swift, backup]
       app: [base, pki, firewall, node_exporter, syslog_ng, podman, host_proxy]
   tasks:
     - name: Look for missing images

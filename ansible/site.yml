@@ -2,6 +2,7 @@
 # Configures every host of the inventory. Run it after you change the inventory or a role, after you replace a host, or
 # with --check to see what would change. A second run changes nothing. Requests are served all the time: quorum services
 # that need a restart restart one host at a time, each back in its cluster before the next.
+# `freehold recover` sets `recover`, so that empty hosts get their data from the second place of the backups.
 - name: Prepare every host
   hosts: all
   strategy: freehold.platform.freehold
@@ -63,6 +64,22 @@
   gather_facts: false
   roles:
     - role: swift
+
+- name: Configure the backups
+  hosts: [postgres, registry]
+  strategy: freehold.platform.freehold
+  force_handlers: true
+  become: true
+  any_errors_fatal: true
+  gather_facts: false
+  roles:
+    - role: backup
+  tasks:
+    - name: Restore the databases after a disaster
+      ansible.builtin.include_role:
+        name: backup
+        tasks_from: recover_database.yml
+      when: recover | default(false) | bool
 
 - name: Configure PostgreSQL and PgBouncer
   hosts: postgres
@@ -207,6 +224,20 @@
   roles:
     - role: registry
 
+- name: Restore the other data after a disaster
+  hosts: [postgres, registry]
+  strategy: freehold.platform.freehold
+  force_handlers: true
+  become: true
+  any_errors_fatal: true
+  gather_facts: false
+  tasks:
+    - name: Restore it from the second place
+      ansible.builtin.include_role:
+        name: backup
+        tasks_from: recover_files.yml
+      when: recover | default(false) | bool
+
 - name: Configure users and clients in Keycloak
   hosts: identity
   strategy: freehold.platform.freehold
@@ -297,3 +328,16 @@
   gather_facts: false
   roles:
     - role: grafana
+
+- name: Start the backups
+  hosts: [postgres, registry]
+  strategy: freehold.platform.freehold
+  force_handlers: true
+  become: true
+  any_errors_fatal: true
+  gather_facts: false
+  tasks:
+    - name: Prepare the places and start the timers
+      ansible.builtin.include_role:
+        name: backup
+        tasks_from: service.yml

@@ -15,7 +15,7 @@ from pathlib import Path
 import rich_click as click
 from click.shell_completion import get_completion_class
 
-from freehold import paths
+from freehold import backup_commands, paths
 from freehold.command import Command, Commands, hint
 from freehold.errors import MISUSED, UserError
 from freehold.lab_commands import lab
@@ -457,6 +457,10 @@ def _completion(shell: str) -> None:
     source = get_completion_class(shell)
     assert source is not None
     print(source(freehold, {}, "freehold", COMPLETION).source())
+
+
+for _added in backup_commands.COMMANDS:
+    freehold.add_command(_added)
 
 
 @freehold.command(

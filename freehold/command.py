@@ -47,7 +47,7 @@ class Command(RichCommand):
 
     def example(self, program: str) -> str:
         """Return the command's line with an example of each parameter that only this command has."""
-        own = [one for one in self.described if one.name != "inventory"]
+        own = [one for one in self.described if one.is_usual and one.name != "inventory"]
         if program == MAKE and any(isinstance(one, Argument) and one.example and not one.envvar for one in own):
             own = []  # they would do something else without that argument
         return self.typed(program, {str(one.name): one.example for one in own})

@@ -7,7 +7,7 @@ from functools import partial
 
 import rich_click as click
 
-from freehold import paths, testing
+from freehold import backup_commands, paths, testing
 from freehold.cli import DEVELOP, OPERATE, START, freehold
 from freehold.command import Command
 from freehold.lab_commands import lab
@@ -61,7 +61,7 @@ def _option(command: str, option: Described) -> str:
 
 
 TABLES: dict[str, Callable[[], Iterator[str]]] = {
-    **{panel: partial(_commands, panel) for panel in (START, OPERATE, DEVELOP)},
+    **{panel: partial(_commands, panel) for panel in (START, OPERATE, backup_commands.PANEL, DEVELOP)},
     "tiers": _tiers,
     "lab": _lab,
     "options": _options,

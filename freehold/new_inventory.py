@@ -84,9 +84,7 @@ def hosts(wishes: Wishes, network: Network, reports: list[dict[str, Any]]) -> st
             "zone": ZONES[number % len(ZONES)],
             "address": address,
             **({"ansible_host": reached} if reached != address else {}),
-            "memory_mb": report["ansible_facts"]["ansible_memtotal_mb"],
-            "cpus": report["survey"]["cpus"],
-            "disk_mb": report["survey"]["disks"]["/var/lib"]["free_mb"],
+            **size(report),
         }
         lines.append(f"        node{number + 1}: {_in_a_line(server)}\n")
     text = HOST.sub("".join(lines), _example("hosts.yml"), count=1)
@@ -95,6 +93,15 @@ def hosts(wishes: Wishes, network: Network, reports: list[dict[str, Any]]) -> st
     if len(lines) < DATA_HOSTS:
         return text.replace(OPS, "ops: {children: {node: {}}}")
     return text if len(lines) == DATA_HOSTS else text.replace(DATA, f"data: {_in_a_line(first)}")
+
+
+def size(report: dict[str, Any]) -> dict[str, Any]:
+    """Return the variables that describe how large a server is."""
+    return {
+        "memory_mb": report["ansible_facts"]["ansible_memtotal_mb"],
+        "cpus": report["survey"]["cpus"],
+        "disk_mb": report["survey"]["disks"]["/var/lib"]["free_mb"],
+    }
 
 
 def _with_common(settings: dict[str, Any]) -> str:

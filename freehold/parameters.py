@@ -27,11 +27,11 @@ def is_make(context: click.Context | None) -> bool:
 
 
 class Described(RichParameter):
-    """A parameter with an example. `envvar` is its variable of make."""
+    """A parameter with an example. `envvar` is its variable of make. The example of a command has the usual ones."""
 
-    def __init__(self, *names: Any, example: str = "", **attributes: Any) -> None:  # noqa: ANN401
+    def __init__(self, *names: Any, example: str = "", is_usual: bool = True, **attributes: Any) -> None:  # noqa: ANN401
         super().__init__(*names, **attributes)
-        self.example = example
+        self.example, self.is_usual = example, is_usual
 
     def resolve_envvar_value(self, ctx: click.Context) -> str | None:
         """Return the value of make's variable."""

@@ -8,6 +8,7 @@ import subprocess
 import time
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
+from functools import partial
 
 from freehold import prerequisites, testing
 from freehold.checks import BUILD, COMPLAINT, LOGS, Check, Result, pytest, run_checks, summarise
@@ -52,9 +53,9 @@ def _package(current: Phase) -> Result:
     return run_checks([pytest("package", ["tests/package"], {**os.environ, PART: "package"})], current)
 
 
-def _servers(current: Phase) -> Result:
+def _servers(name: str, current: Phase) -> Result:
     with testing.lab("test", current) as env:
-        return run_checks([pytest("part servers", ["tests/servers"], {**env, PART: "servers"})], current)
+        return run_checks([pytest(f"part {name}", ["tests/servers"], {**env, PART: name})], current)
 
 
 PARTS: dict[str, Part] = {
@@ -78,8 +79,18 @@ PARTS: dict[str, Part] = {
     ),
     "hosts": Part("app hosts that are added, removed, lost and replaced", _in_lab("hosts", "tests/operations")),
     "stores": Part("hosts that are added to and removed from the stores", _in_lab("stores", "tests/operations")),
-    "buckets": Part("buckets with quotas, a power cut and a lost disk", _in_lab("buckets", "tests/system", layout="three")),
-    "servers": Part("three servers like those of a cloud, installed as the documentation describes", _servers),
+    "buckets": Part(
+        "buckets with quotas, a power cut and a lost disk", _in_lab("buckets", "tests/system", layout="three")
+    ),
+    "backups": Part(
+        "restores to a point in time, and places that fail", _in_lab("backups", "tests/system", layout="three")
+    ),
+    "recovery": Part(
+        "a lost platform, rebuilt on empty servers from its recovery sheet", partial(_servers, "recovery")
+    ),
+    "servers": Part(
+        "three servers like those of a cloud, installed as the documentation describes", partial(_servers, "servers")
+    ),
     "upgrade": Part("a lab of the first release, upgraded while it is in use", _upgrade),
     "package": Part("a lab that `freehold up` builds after `pip install`", _package),
     "vm": Part("the edge's roles on a virtual machine with its own kernel", testing.vm),

@@ -161,6 +161,11 @@ def ask_servers(hosts: list[str], user: str, module: str, arguments: str) -> dic
     return _answers_of(",".join([*hosts, ""]), "all", command)
 
 
+def answer_of_server(host: str, user: str, name: str, *arguments: str) -> dict[str, Any]:
+    """Return what the last task of a playbook returned on such a server, or the task that failed."""
+    return _answers_of(f"{host},", "all", ["ansible-playbook", "-u", user, *arguments, playbook(name)])[host]
+
+
 def variables(inventory: str, hosts: str, *names: str) -> dict[str, dict[str, Any]]:
     """Return variables of hosts as a play would see them; one that is not defined is an empty text.
 
@@ -231,7 +236,7 @@ def _answers_of(source: str, hosts: str, command: list[str]) -> dict[str, dict[s
     answers: dict[str, dict[str, Any]] = {}
     for play in plays:
         for task in play["tasks"]:
-            answers |= task["hosts"]
+            answers |= {host: new for host, new in task["hosts"].items() if not answers.get(host, {}).get("failed")}
     if not answers:
         raise NoHostError(f"{source} has no host {hosts}.")
     return answers

@@ -39,9 +39,7 @@ def ask(given: Mapping[str, str | None]) -> Wishes:
     if domain and not DOMAIN.fullmatch(domain):
         raise WrongValueError("domain", f"must be a name such as shop.example.com (it is {domain})")
     vip = _given(given, "vip", "Address that can move between the servers, or dns for a DNS record for each", DNS)
-    vip = vip.lower()
-    if vip != DNS and not _is_address(vip):
-        raise WrongValueError("vip", f"must be an IPv4 address, or dns (it is {vip})")
+    vip = virtual_ip(vip)
     if vip == DNS and not domain:
         raise WrongValueError("domain", "must be a name if users reach the servers by DNS")
     claim = str(given["claim"])
@@ -57,6 +55,14 @@ def ask(given: Mapping[str, str | None]) -> Wishes:
         password = _secret(f"Password of {user}", MAIL_PASSWORD) if user else ""
         mail = Mail(server, user if "@" in user else alerts, user, password)
     return Wishes(str(given["inventory"]), hosts, str(given["user"]), domain, vip, claim, alerts, mail, kept)
+
+
+def virtual_ip(text: str) -> str:
+    """Return an address, or `dns`."""
+    vip = text.strip().lower()
+    if vip != DNS and not _is_address(vip):
+        raise WrongValueError("vip", f"must be an IPv4 address, or dns (it is {vip})")
+    return vip
 
 
 def _is_address(text: str) -> bool:

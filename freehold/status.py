@@ -11,7 +11,7 @@ from typing import Any
 
 from rich.table import Table
 
-from freehold import paths, playbooks
+from freehold import paths, playbooks, recovery_sheet
 from freehold.errors import FAILED, NO_ANSWER
 from freehold.progress import console
 
@@ -68,6 +68,7 @@ class Status:
     tiers: dict[str, Count] = field(default_factory=dict)
     alerts: list[str] | None = None
     alert_receivers: list[str] = field(default_factory=list)
+    backups: str = ""
     skipped: dict[str, str] = field(default_factory=dict)
     problems: list[str] = field(default_factory=list)
 
@@ -92,7 +93,7 @@ def show(inventory: str, *, as_json: bool = False) -> int:
 def read(inventory: str) -> Status:
     """Return what the hosts of an inventory report."""
     names = ("address", "zone", "group_names", "topology_vip", "topology_state_dir", "alertmanager_receivers")
-    variables = playbooks.variables(inventory, "all", *names)
+    variables = playbooks.variables(inventory, "all", *names, *recovery_sheet.VARIABLES)
     vip = next(iter(variables.values()))["topology_vip"]
     probe = f"{shlex.quote(str(PROBE))} status {vip} executable=python3"
     said = playbooks.ask(inventory, "all", "ansible.builtin.script", probe)
@@ -110,6 +111,7 @@ def summarise(inventory: str, variables: Answers, answers: Answers) -> Status:
         replicas=_counts(answers, "service", "freehold_replicas_ready", "freehold_replicas"),
         tiers=_counts(answers, "tier", "freehold:hosts_present", "freehold_hosts"),
         alert_receivers=[str(receiver["name"]) for receiver in first["alertmanager_receivers"] or []],
+        backups=recovery_sheet.gap(first) or "at two places",
         skipped=_skipped(first["topology_state_dir"]),
     )
     if status.vip:
@@ -251,6 +253,7 @@ def _print(status: Status) -> None:
         "hosts by load": ", ".join(f"{name} {count}" for name, count in status.tiers.items()),
         "alerts that fire": "unknown" if status.alerts is None else ", ".join(status.alerts) or "none",
         "alert receivers": ", ".join(status.alert_receivers) or NO_RECEIVERS,
+        "backups": status.backups,
         "failover": "none: all data is on one host" if len(_data_hosts(status)) == 1 else "",
         "packages to update": ", ".join(f"{name} {host.updates}" for name, host in status.hosts.items() if host.updates)
         or "none",

@@ -37,6 +37,7 @@ class Run:
     inventory: str
     started: float
     lab: Lab = field(default_factory=lambda: Lab(lab_name()))
+    recovers: bool = False
     from_cache: bool = True
     phases: list[dict[str, str | float]] = field(default_factory=list)
     skipped: list[dict[str, str]] = field(default_factory=list)
@@ -160,7 +161,8 @@ def _site(run: Run, current: Phase) -> None:
     # Until the deploy: an image may not know the settings of the next one.
     deploying = list(ORDER_SERVICES) if run.deploys_shop and _images(run, "images") != _images(run, "deployed") else []
     more = ("-e", json.dumps({"service_deploying": deploying})) if deploying else ()
-    run.hosts = sorted(playbooks.run("site", run.inventory, current, run.log("site"), *more))
+    recover = ("-e", "recover=true") if run.recovers else ()
+    run.hosts = sorted(playbooks.run("site", run.inventory, current, run.log("site"), *more, *recover))
 
 
 def _images(run: Run, name: str) -> dict[str, str]:
@@ -228,10 +230,13 @@ def play(inventory: str, *names: str, variables: Mapping[str, object] | None = N
             playbooks.run(name, inventory, current, logs / f"{name}.log", *more)
 
 
-def up(inventory: str) -> None:
-    """Build or finish what the inventory describes, prove it, and say how to use it."""
+def up(inventory: str, *, recover: bool = False) -> None:
+    """Build or finish what the inventory describes, prove it, and say how to use it.
+
+    With `recover`, empty hosts get their data from the second place of the backups.
+    """
     started = float(os.environ.get("FREEHOLD_STARTED") or time.time())
-    run = Run(inventory, started)
+    run = Run(inventory, started, recovers=recover)
     # The environment was made before this program could run.
     run.phases.append({"name": "environment", "seconds": round(time.time() - started, 1)})
     _prepare(run)

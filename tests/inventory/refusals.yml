@@ -361,3 +361,22 @@ swift:
     says: [names must be unique, quota_mb must be 0 or more (it is -1)]
   - vars: {topology_access: []}
     says: [topology_access must open port 6200 and 9443]
+backup:
+  - vars: {backup_offsite: {url: "s3://bucket"}}
+    says: ["url must be https://HOST/BUCKET/FOLDER or sftp://USER@HOST/FOLDER (it is s3://bucket)"]
+  - vars: {backup_offsite: {url: "sftp://me:word@example.org/shop"}}
+    says: ["(it is sftp://me:...@example.org/shop)"]
+  - vars: {backup_offsite: {url: " HTTPS://Example.org/bucket/ ", access_key: a}}
+    says: [a url with https also needs secret_key]
+  - vars: {backup_offsite: {url: "https://example.org/bucket", access_key: a, secret_key: "b\nc=d"}}
+    says: [secret_key must not contain spaces or quotes]
+  - vars: {backup_offsite: {url: "sftp://me@example.org/shop", private_key: ~/.ssh/key, host_key: a}}
+    says: [private_key must be the text of a key]
+  - vars: {backup_offsite: {url: "https://example.org/bucket", access_key: a, secret_key: b}, swift_secret: ""}
+    says: [there are no backups without backup_passphrase and swift_secret]
+  - vars: {backup_passphrase: short, backup_minutes: 1, backup_test_hour: 24}
+    says: [at least 20 characters (it has 5), between 5 and 1440 (it is 1), between 0 and 23 (it is 24)]
+  - vars: {backup_keep_days: 0, backup_wal_queue_mb: 0}
+    says: [must be at least 1 (they are 7 and 0), at least 256 (it is 0)]
+  - vars: {patroni_parameters: {archive_command: "true"}}
+    says: [patroni_parameters sets archive_command]

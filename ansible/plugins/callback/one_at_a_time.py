@@ -30,7 +30,7 @@ description:
 requirements: []
 """
 
-CHANGING = {"aws.yml", "aws_destroy.yml", "deploy.yml", "scale.yml", "site.yml"}
+CHANGING = {"aws.yml", "aws_destroy.yml", "deploy.yml", "restore.yml", "scale.yml", "site.yml"}
 
 
 class CallbackModule(CallbackBase):

@@ -4,7 +4,7 @@ patroni_scope: freehold
 patroni_ttl: 20
 patroni_loop_wait: 2
 patroni_retry_timeout: 3
-patroni_maximum_lag: 1048576
+patroni_maximum_lag: 268435456
 patroni_memory_percent: 25
 patroni_max_connections: 100
 patroni_wal_mb: 512

@@ -20,9 +20,11 @@ argument_specs:
         type: int
         default: 3
       patroni_maximum_lag:
-        description: Maximum number of bytes that a replica may be behind and still become the primary.
+        description: >-
+          Maximum number of bytes that a replica may be behind and still become the primary. It must have all
+          acknowledged commits in any case.
         type: int
-        default: 1048576
+        default: 268435456
       patroni_memory_percent:
         description: >-
           PostgreSQL's share of the memory that the data tier has on the host, in percent. Other services of the tier

@@ -83,7 +83,13 @@ __patroni_dynamic:
     use_slots: true
     remove_data_directory_on_rewind_failure: true
     remove_data_directory_on_diverged_timelines: true
-    parameters: "{{ __patroni_parameters | combine(patroni_parameters) }}"
+    parameters: >-
+      {{ __patroni_parameters | combine(__patroni_archiving if topology_backup_hosts else {}, patroni_parameters) }}
+# The role backup installs the command. Standbys do not read the archive: a failover must not wait for it.
+__patroni_archiving:
+  archive_mode: "on"
+  archive_command: /usr/local/lib/freehold/pgbackrest-queue %p
+  archive_timeout: 30s
 __patroni_parameters:
   max_connections: "{{ patroni_max_connections | int }}"
   max_wal_senders: 10

@@ -227,6 +227,9 @@ topology_storage_hosts: >-
   {{ groups['postgres'] | default([]) | difference(groups['replica'] | default([])) | sort
      if swift_secret | default('') and 'storage' in topology_ports else [] }}
 
+# Hosts that can back up PostgreSQL. None, if there are no buckets or `backup_passphrase` is not set.
+topology_backup_hosts: "{{ topology_storage_hosts if backup_passphrase | default('') else [] }}"
+
 # Share of requests that are traced, from 0 to 1. The edge chooses them. Errors are always traced.
 topology_traces_ratio: 0.01
 

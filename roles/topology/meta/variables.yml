@@ -570,6 +570,12 @@ argument_specs:
         default: >-
           {{ groups['postgres'] | default([]) | difference(groups['replica'] | default([])) | sort
              if swift_secret | default('') and 'storage' in topology_ports else [] }}
+      topology_backup_hosts:
+        description: >-
+          Hosts that can back up PostgreSQL. None, if there are no buckets or C(backup_passphrase) is not set.
+        type: list
+        elements: str
+        default: "{{ topology_storage_hosts if backup_passphrase | default('') else [] }}"
       topology_traces_ratio:
         description: Share of requests that are traced, from 0 to 1. The edge chooses them. Errors are always traced.
         type: float

@@ -13,4 +13,5 @@
     topology_loki_hosts: "{{ topology_loki_hosts }}"
     topology_log_search_hosts: "{{ topology_log_search_hosts }}"
     topology_storage_hosts: "{{ topology_storage_hosts }}"
+    topology_backup_hosts: "{{ topology_backup_hosts }}"
     topology_services: "{{ topology_services }}"

@@ -21,6 +21,8 @@ ansible:
     args:
       ansible_playbook:
         - --inventory=${FREEHOLD_ROOT}/inventories/lab
+        # Scenarios have only some of the roles, so most have no buckets to which PostgreSQL could archive.
+        - --extra-vars=swift_secret=
   playbooks:
     prepare: ${FREEHOLD_ROOT}/roles/${FREEHOLD_ROLE}/molecule/default/prepare.yml
     converge: ${FREEHOLD_ROOT}/roles/${FREEHOLD_ROLE}/molecule/default/converge.yml

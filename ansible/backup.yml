@@ -1,0 +1,13 @@
+---
+# Leaves an encrypted copy of the controller's state on the data hosts, as site.yml does. `freehold backup` runs this
+# before each backup, and reports hosts that do not answer.
+- name: Prepare a backup
+  hosts: postgres
+  become: true
+  gather_facts: false
+  ignore_unreachable: true
+  tasks:
+    - name: Copy the controller's state
+      ansible.builtin.include_role:
+        name: backup
+        tasks_from: controller.yml

@@ -1,0 +1,22 @@
+"""The inventory, its vault password and its state folder as one encrypted text, for backups."""
+
+from __future__ import annotations
+
+import sys
+from pathlib import Path
+from typing import Any
+
+from ansible.plugins.lookup import LookupBase
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
+from freehold import controller_state
+
+
+class LookupModule(LookupBase):
+    """Takes the inventory's folder, the state folder and the passphrase."""
+
+    def run(self, terms: list[Any], variables: object = None, **_: object) -> list[str]:
+        """Return the text."""
+        inventory, state, passphrase = map(str, terms)
+        passwords = [secret.bytes for _, secret in self._loader._vault.secrets]
+        return [controller_state.encrypt(controller_state.collect(Path(inventory), Path(state), passwords), passphrase)]

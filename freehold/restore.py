@@ -1,0 +1,90 @@
+"""`restore`: PostgreSQL as it was at a time, as a copy or instead of the running database."""
+
+from __future__ import annotations
+
+import re
+import sys
+import time
+from datetime import datetime
+from pathlib import Path
+
+import rich_click as click
+
+from freehold import up
+from freehold.backups import Backups, local
+from freehold.command import hint
+from freehold.errors import UserError, WrongValueError
+from freehold.progress import notes, phase
+
+
+def moment(text: str) -> float:
+    """Return a time in the past. Without a zone, it is one on this machine's clock."""
+    plain = re.sub(r" ?(UTC|GMT|Z)$", "+00:00", " ".join(text.upper().split()))
+    try:
+        found = datetime.fromisoformat(re.sub(r" (?=[+-])", "", plain))
+    except ValueError:
+        found = None
+    if found is None or not re.match(r"\d{4}-\d\d-\d\d[ T]\d\d:\d\d", plain) or not 1971 <= found.year < 9999:
+        raise WrongValueError(
+            "to", f'must be a time such as "2027-01-05 14:30" or "2027-01-05 14:30 UTC" (it is {text})'
+        )
+    if found.timestamp() != found.replace(fold=1).timestamp():
+        raise WrongValueError("to", f"must have a zone such as +01:00, because clocks changed then (it is {text})")
+    if found.timestamp() > time.time():
+        raise WrongValueError("to", f"must be in the past (it is {local(found.timestamp())})")
+    return found.timestamp()
+
+
+def confirmed(inventory: str, given: str, warning: str) -> str:
+    """Return the name of the environment once the user has typed it."""
+    name = Path(inventory).name
+    notes.print(warning, markup=False)
+    if not given and sys.stdin.isatty():
+        given = click.prompt(f"To continue, type {name}", err=True)
+    if given.strip() != name:
+        raise WrongValueError("confirm", f"must be the name of the environment, {name} (it is {given or 'missing'})")
+    return name
+
+
+def _backups(inventory: str, place: str) -> Backups:
+    backups = Backups(inventory)
+    if place == "offsite" and not backups.variables["backup_offsite"]:
+        raise WrongValueError("place", "must be buckets, because backup_offsite is not set")
+    return backups
+
+
+def copy(inventory: str, to: float, place: str, host: str) -> None:
+    """Start a read-only copy of the databases as they were at a time."""
+    backups = _backups(inventory, place)
+    host = host or backups.hosts[0]
+    if host not in backups.hosts:
+        raise WrongValueError("host", f"must be one of {', '.join(backups.hosts)} (it is {host})")
+    with phase("restore"):
+        backups.ask(backups.hosts, "flush")
+        answers, errors = backups.ask([host], "copy", f"--to={to}", f"--place={place}")
+        if errors:
+            raise UserError("\n".join(errors))
+    print(f"{host} has a read-only copy of the databases as they were at {local(to)}. To query it:\n")
+    print(
+        f"    {hint('ssh', host=host, inventory=inventory)}\n    sudo -u postgres psql --port {answers[host]} --list\n"
+    )
+    print(f"To remove it: {hint('restore', remove='copy', inventory=inventory)}")
+
+
+def in_place(inventory: str, to: float, place: str, confirm: str) -> None:
+    """Replace the databases with those of a time."""
+    warning = f"All databases go back to {local(to)}, including users. They lose every later change."
+    name = confirmed(inventory, confirm, warning)
+    _backups(inventory, place)
+    up.play(inventory, "restore", variables={"to": to, "place": place, "confirm": name})
+    print(f"The databases are as they were at {local(to)}. Each host keeps its old data folder.")
+    print(f"To delete these folders: {hint('restore', remove='old', inventory=inventory)}")
+
+
+def remove(inventory: str, what: str, confirm: str) -> None:
+    """Delete the copy, or the data folders from before restores."""
+    if what == "old":
+        confirmed(inventory, confirm, "This deletes the data that the databases had before each restore.")
+    backups = Backups(inventory)
+    if errors := backups.ask(backups.hosts, f"remove-{what}")[1]:
+        raise UserError("\n".join(errors))

@@ -1,0 +1,129 @@
+"""Restores of PostgreSQL: as a test, as a copy, over the running database, and on new servers."""
+
+from __future__ import annotations
+
+import math
+import shutil
+import time
+from contextlib import suppress
+from pathlib import Path
+
+from . import repository, schedule
+from .files import etcdctl
+from .host import OFFSITE, OWN, RECOVERING, BackupError, locked, names, pgbackrest, rclone, run, settings, sql
+from .instance import Instance, check_space, live
+
+OLD = "before-restore-"
+# All hosts see here when a restore from each place last worked.
+TESTED = f"{OWN}-plain:tested"
+NIGHT_SECONDS = 12 * 3600
+# If no standby answers, a commit that waits for one would never end.
+COMMIT = "SET synchronous_commit = local; SELECT pg_logical_emit_message(true, 'freehold', '')"
+
+
+def tested(place: str) -> float:
+    """Return when a restore from a place last worked on any host; 0 if never."""
+    return float(rclone("cat", f"{TESTED}/{place}")) if place in names(TESTED) else 0
+
+
+def test(*, only_due: bool) -> dict[str, str]:
+    """Test a restore from each place. Return its error, or an empty text."""
+    results = {}
+    with locked("test"):
+        for place in settings()["places"]:
+            key = f"{schedule.TEST} {place}"
+            try:
+                if not only_due or time.time() - tested(place) > NIGHT_SECONDS:
+                    _test(place)
+                    rclone("rcat", f"{TESTED}/{place}", stdin=f"{time.time():.0f}")
+                    results[key] = ""
+                schedule.record({key: {"done": tested(place)}})
+            except BackupError as error:
+                results[key] = str(error)
+    return results
+
+
+def _test(place: str) -> None:
+    """Restore the newest backup, replay all WAL, and read every table and index."""
+    instance, backup = Instance("test"), repository.backup_before(math.inf, [place])[1]
+    newest = repository.info(place)["archive"][-1]["max"]
+    instance.restore(place, backup)
+    try:
+        # PostgreSQL takes a missing segment for the end of the WAL. The name of a segment begins with the timeline.
+        reached = sql("SELECT pg_walfile_name(pg_last_wal_replay_lsn() - 1)", instance.port)
+        if reached[8:] < newest[8:]:
+            raise BackupError(f"WAL is missing: the replay ended in segment {reached[8:]}, not in {newest[8:]}.")
+        run("pg_amcheck", f"--port={instance.port}", "--all", "--install-missing", as_postgres=True)
+    finally:
+        instance.remove()
+
+
+def flush() -> None:
+    """On the primary, archive a commit. A replay only knows that it has reached a time when it finds a later commit."""
+    # This fails on standbys, and if the database is broken. The replay then reports where the WAL ends.
+    for place in settings()["places"]:
+        with suppress(BackupError):
+            sql(COMMIT)
+            pgbackrest("check", place=place)
+
+
+def check(moment: float, places: list[str]) -> None:
+    """Raise BackupError unless this host can take the database of a time next to the one that it has."""
+    if live().is_mount() or live().is_symlink():
+        raise BackupError(f"{live()} must be a plain folder, because a restore renames it. Mount its parent instead.")
+    Instance("restored").remove()
+    check_space(repository.backup_before(moment, places)[1])
+
+
+def to_time(name: str, moment: float, places: list[str]) -> int:
+    """Start a read-only database as it was at a time, and return its port."""
+    instance, (place, backup) = Instance(name), repository.backup_before(moment, places)
+    target = [f"--target={repository.shown(moment)}", f"--target-timeline={repository.timeline_at(moment, place)}"]
+    with locked(name):
+        instance.restore(place, backup, "--type=time", *target)
+    return instance.port
+
+
+def old_folders() -> list[Path]:
+    """Return the data folders that restores have replaced."""
+    return sorted(live().parent.glob(f"{OLD}*"))
+
+
+def set_aside() -> None:
+    """Give the data folder of the stopped database another name."""
+    with suppress(BackupError):  # it fails if no server runs, as it should be
+        run("pg_ctl", "stop", "--mode=immediate", f"--pgdata={live()}", as_postgres=True)
+    if live().exists():
+        live().rename(live().with_name(OLD + time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())))
+
+
+def go_live() -> None:
+    """Make the restored database the one that Patroni starts, as the first member of a new cluster."""
+    instance = Instance("restored")
+    instance.finish()
+    etcdctl("del", "--prefix", f"/service/{settings()['scope']}/")
+    instance.folder.rename(live())
+
+
+def remove_old() -> None:
+    """Delete the data folders that restores have replaced, if this host has a database that runs."""
+    sql("SELECT")
+    for folder in old_folders():
+        shutil.rmtree(folder)
+
+
+def begin_recovery() -> None:
+    """Raise BackupError if this host has a database, unless an interrupted recovery has created it."""
+    if (live() / "PG_VERSION").exists() and not RECOVERING.exists():
+        raise BackupError(f"This host has a database in {live()}. A recovery needs empty servers.")
+    RECOVERING.touch()
+
+
+def recover() -> str:
+    """Restore the newest state from the second place, and return the time of its last transaction."""
+    instance = Instance("restored")
+    if not (live() / "PG_VERSION").exists():
+        instance.restore(*repository.backup_before(math.inf, [OFFSITE]))
+        instance.finish()
+        instance.folder.rename(live())
+    return instance.last_commit()

@@ -1,0 +1,5 @@
+---
+# Golden images are built with this file alone, so it must not need other hosts or secrets.
+- name: Install pgBackRest and rclone
+  freehold.platform.packages:
+    names: "{{ __backup_packages }}"

@@ -1,0 +1,144 @@
+"""All servers and the controller are lost. The recovery sheet and an SFTP server bring the platform back."""
+
+from __future__ import annotations
+
+import io
+import json
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+import yaml
+
+from freehold.lab import Lab, lab_name
+from freehold.lab.hosts import HostSpec
+from freehold.lab.volumes import Volume
+from freehold.parts import PART
+from tests.support import buckets, watch
+from tests.support.site import ROOT
+
+MEMORY_MB = 4096
+OBJECTS = {"plain.txt": b"plain", "a folder/Größe 1+1 %41?.txt": b"odd", "large": bytes(range(256)) * 40000}
+# As docs/how-to/disaster-recovery.md promises.
+LOST_SECONDS = 60
+# Like the storage of a provider: SFTP, and no shell.
+SFTP_SERVER = """
+    set -e
+    useradd --create-home --password '*' keeper
+    install -d -o keeper /home/keeper/.ssh
+    echo 'restrict,command="internal-sftp" {key}' > /home/keeper/.ssh/authorized_keys
+    cat /etc/ssh/ssh_host_*_key.pub
+"""
+
+
+class Controller:
+    """A fresh clone, on a machine that can log in to the servers and has nothing else."""
+
+    def __init__(self, lab: Lab, folder: Path) -> None:
+        self.folder, self.clone = folder, folder / "freehold"
+        subprocess.run(["git", "clone", "--quiet", ROOT, self.clone], check=True)
+        self.ssh = shlex.join(["-F", "none", "-i", str(lab.key), "-o", f'UserKnownHostsFile="{lab.known_hosts}"'])
+        of_tests = ("FREEHOLD_LAB", "FREEHOLD_ROOT", "FREEHOLD_INVENTORY", "FREEHOLD_LAYOUT", PART)
+        self._environment = {name: value for name, value in os.environ.items() if name not in of_tests} | {
+            "ANSIBLE_SSH_COMMON_ARGS": self.ssh,
+            "INVENTORY": "production",
+            "ANSIBLE_VAULT_PASSWORD_FILE": str(folder / "password"),
+        }
+        self.run("make venv")
+
+    def run(self, command: str) -> str:
+        done = subprocess.run(
+            ["bash", "-c", command], cwd=self.clone, env=self._environment, capture_output=True, text=True, check=False
+        )
+        assert done.returncode == 0, f"{command}\n{done.stdout[-6000:]}{done.stderr[-6000:]}"
+        return done.stdout
+
+
+def rent(lab: Lab, name: str, numbers: range, image: str = "base") -> list[HostSpec]:
+    volumes = (Volume("images", 12288, ("/var/lib/containers",)),)
+    specs = [
+        HostSpec(f"{name}{number}", f"{lab.prefix}.{number}", memory_mb=MEMORY_MB, cpus=2, image=image, volumes=volumes)
+        for number in numbers
+    ]
+    with ThreadPoolExecutor(len(specs)) as pool:
+        list(pool.map(lab.up, specs))
+    return specs
+
+
+def second_place(lab: Lab, key: Path) -> dict[str, str]:
+    subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "", "-f", key], check=True)
+    address = rent(lab, "sftp", range(200, 201))[0].address
+    script = SFTP_SERVER.format(key=key.with_suffix(".pub").read_text().strip())
+    host_key = lab.ssh(address, f"sudo sh -c {shlex.quote(script)}")
+    return {"url": f"sftp://keeper@{address}/home/keeper/shop", "private_key": key.read_text(), "host_key": host_key}
+
+
+def stored(lab: Lab, server: HostSpec) -> set[str]:
+    """Return a line for each order, user, queue and image."""
+    script = """
+        set -e
+        sudo -u postgres psql -XAtc "SELECT id, state, total_cents FROM orders" orders
+        sudo -u postgres psql -XAtc "SELECT id, username FROM user_entity" keycloak
+        sudo rabbitmqctl --silent list_policies --vhost orders
+        sudo ls /var/lib/docker-registry/docker/registry/v2/repositories
+    """
+    return set(lab.ssh(server.address, script).splitlines())
+
+
+@pytest.mark.slow("twenty minutes", "recovery")
+def test_the_sheet_and_the_second_place_are_enough(tmp_path: Path) -> None:
+    lab = Lab(lab_name())
+    lab.prepare()
+    old, servers = Controller(lab, tmp_path / "old"), rent(lab, "old", range(17, 20), image="")
+    hosts = ",".join(server.address for server in servers)
+    old.run(f".venv/bin/freehold init --hosts {hosts} --user admin --domain none --vip {lab.prefix}.30 --alerts none")
+    inventory = old.clone / "inventories/production"
+    file = inventory / "hosts.yml"
+    file.write_text(re.sub(r"memory_mb: \d+", f"memory_mb: {MEMORY_MB}", file.read_text()))
+    more = {"ansible_ssh_common_args": old.ssh, "backup_offsite": second_place(lab, old.folder / "key")}
+    (inventory / "group_vars/all/more.yml").write_text(yaml.safe_dump(more))
+    order = next(line for line in old.run("make up").splitlines() if line.strip().startswith("curl "))
+
+    # No inventory describes these: objects, a policy, and an image that only one registry has.
+    with closing(buckets.client(buckets.exported(old.run("make -s bucket BUCKET=pictures")))) as s3:
+        for key, content in OBJECTS.items():
+            s3.upload_fileobj(io.BytesIO(content), buckets.PUBLIC, f"kept/{key}")
+    lab.ssh(servers[0].address, """sudo rabbitmqctl set_policy --vhost orders by-hand ^none '{"max-length": 1}'""")
+    lab.ssh(servers[0].address, "sudo cp -a /var/lib/docker-registry/docker/registry/v2/repositories/{orders,own}")
+    assert "the recovery sheet is not confirmed" in old.run("make backup TEST=1")
+    sheet = Path(shutil.copy(old.clone / ".state/production/recovery-sheet.yml", tmp_path))
+    old.run(f"make backup CONFIRM={sheet.read_text().split()[-1]}")
+    assert json.loads(old.run("make -s backups JSON=1"))["complete"]
+    history = json.loads(old.run("make -s history JSON=1"))
+    authority = (old.clone / ".state/production/pki/ca.crt").read_text()
+
+    # Only the WAL has this order.
+    last = json.loads(old.run(f"{order} --silent --fail"))["id"]
+    lost_at = time.monotonic() + LOST_SECONDS
+    watch.wait_for(lambda: [] if any(last in line for line in stored(lab, servers[0])) else ["not settled"])
+    before = stored(lab, servers[0])
+    time.sleep(max(lost_at - time.monotonic(), 0))
+    with ThreadPoolExecutor(len(servers)) as pool:
+        list(pool.map(lab.power_cut, [server.name for server in servers]))
+        list(pool.map(lab.down, [server.name for server in servers]))
+    shutil.rmtree(old.folder)
+
+    new, servers = Controller(lab, tmp_path / "new"), rent(lab, "new", range(117, 120))
+    hosts, started = ",".join(server.address for server in servers), time.monotonic()
+    options = f"--hosts {hosts} --user admin --vip {lab.prefix}.130 --confirm production"
+    printed = new.run(f".venv/bin/freehold recover {sheet} {options}")
+    print(f"{printed}\nrecovered in {time.monotonic() - started:.0f} s")
+    assert "Backups are complete" in printed
+    assert before - stored(lab, servers[1]) == set()
+    assert json.loads(new.run("make -s history JSON=1")) == history
+    assert (new.clone / ".state/production/pki/ca.crt").read_text() == authority
+    with closing(buckets.client(buckets.exported(new.run("make -s bucket BUCKET=pictures")))) as s3:
+        assert buckets.contents(s3, "kept/") == OBJECTS
+    new.run("make orders && make backup TEST=1")
