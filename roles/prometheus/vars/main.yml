@@ -195,7 +195,7 @@ __prometheus_service_targets: >-
   {%- endfor -%}
   {{ targets }}
 
-__prometheus_rule_files: [hosts, data, edge, elasticity, orders, services, slo, stores, vip, watch]
+__prometheus_rule_files: [hosts, backups, data, edge, elasticity, orders, services, slo, stores, vip, watch]
 __prometheus_files: >-
   {{ __prometheus_rule_entries
      + [{'src': 'scaling.yml.j2', 'dest': __prometheus_dir ~ '/rules/scaling.yml',
