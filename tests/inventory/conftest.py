@@ -25,7 +25,7 @@ def variables(state: Path) -> dict[str, Any]:
     archive.parent.mkdir(parents=True, exist_ok=True)
     archive.touch()
     return {
-        **dict.fromkeys(specs.secrets(), "made-up-for-a-test"),
+        **dict.fromkeys(specs.secrets(), "made-up-only-for-a-test"),
         "topology_state_dir": str(state),
         "topology_service_images": {"orders": f"orders@sha256:{'0' * 64}"},
     }

@@ -13,6 +13,7 @@ import pytest
 from tests.inventory.conftest import ROOT, variables
 
 RELEASED = Path(__file__).with_name("released")
+LATER_SECRETS = ("backup_passphrase", "swift_secret")
 
 
 @pytest.fixture
@@ -30,7 +31,8 @@ def clone(tmp_path: Path) -> Path:
 def test_inventories_of_the_first_release_are_accepted(clone: Path, name: str) -> None:
     """With the ansible.cfg of that release, which names folders of plugins, but no collection."""
     given = clone / "given.json"
-    given.write_text(json.dumps(variables(clone / "state")), encoding="utf-8")
+    vault = {key: value for key, value in variables(clone / "state").items() if key not in LATER_SECRETS}
+    given.write_text(json.dumps(vault), encoding="utf-8")
     env = {variable: value for variable, value in os.environ.items() if not variable.startswith(("ANSIBLE_", "PYTHON"))}
     command = ["ansible-playbook", "-i", f"inventories/{name}", "-e", f"@{given}", "ansible/validate.yml"]
     done = subprocess.run(

@@ -106,7 +106,7 @@ def test_a_project_keeps_its_secrets_out_of_git(shop: Path) -> None:
 def secrets(tmp_path_factory: pytest.TempPathFactory) -> str:
     """Return the option that gives an inventory of servers the secrets of its vault and its first image."""
     file = tmp_path_factory.mktemp("secrets") / "secrets.yml"
-    known = dict.fromkeys(specs.secrets(), "made-up-for-a-test")
+    known = dict.fromkeys(specs.secrets(), "made-up-only-for-a-test")
     file.write_text(yaml.safe_dump({**known, "topology_service_images": {"orders": SERVERS_FIRST_IMAGE}}))
     return f"@{file}"
 

@@ -130,4 +130,5 @@ def test_the_page_leads_to_a_system_that_takes_orders(addresses: list[str], with
     assert "202" in run(f"{order} --silent --output /dev/null --write-out '%{{http_code}}'")
     again = run("LC_ALL=C.UTF-8 .venv/bin/ansible-playbook ansible/site.yml")
     assert len(SETTLED.findall(again)) == len(addresses), again[-3000:]
+    assert "platform (buckets) is done" in run("make backup")
     watch.wait_for(lambda: json.loads(run(f"{STATUS} || test $? = 1"))["problems"])
