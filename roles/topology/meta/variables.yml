@@ -534,7 +534,7 @@ argument_specs:
              if query('ansible.builtin.fileglob', topology_state_dir ~ '/artifacts/jaeger-*') else [] }}
       topology_buckets:
         description: >-
-          Buckets with the S3 API (docs/how-to/buckets.md). The default has the pictures of the sample shop.
+          Buckets with the S3 API (docs/how-to/buckets.md). The default is a public one, to start with.
         type: list
         elements: dict
         default: [{name: pictures, public: true, quota_mb: 1024}]
