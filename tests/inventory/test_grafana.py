@@ -118,7 +118,7 @@ def test_operators_alone_get_in(settings: configparser.ConfigParser, written: Pa
     assert (login["enabled"], login["use_pkce"], login["role_attribute_strict"]) == ("true", "true", "true")
     assert login["role_attribute_path"] == "contains(role_names[*], 'operator') && 'Editor'"
     for name in ("admin_password", "secret_key"):
-        assert settings["security"][name] == '"""made-up-for-a-test"""'
+        assert settings["security"][name] == '"""made-up-only-for-a-test"""'
     (client,) = (
         one
         for one in json.loads((written / "told.json").read_text())["clients"]
