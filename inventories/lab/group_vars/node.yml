@@ -1,5 +1,5 @@
 ---
-# Limits: all three hosts together use about 3 GB.
+# Limits: all three hosts together use about 4 GB.
 memory_mb: 4096
 cpus: 2
 fleet_volumes:
