@@ -22,7 +22,7 @@ from freehold.servers import choose, survey
 # Ansible reads the files of a folder in the order of their names, and the last value of a variable counts.
 OVERRIDES = "zz-recovered.yml"
 HEAD = "---\n# Written by `freehold recover` for the new servers. These values override those in other files.\n"
-PASSWORD_FILE = "ANSIBLE_VAULT_PASSWORD_FILE"  # noqa: S105
+PASSWORD_FILE = "ANSIBLE_VAULT_PASSWORD_FILE"  # noqa: S105  (the name of a variable)
 WARNING = "The old servers must be off for good: the new ones will write their backups to the same second place."
 
 

@@ -28,7 +28,7 @@ def exported(printed: str) -> dict[str, str]:
     return dict(word.split("=", 1) for word in shlex.split(printed) if word != "export")
 
 
-def client(variables: dict[str, str], **settings: object) -> Any:  # noqa: ANN401
+def client(variables: dict[str, str], **settings: object) -> Any:  # noqa: ANN401  (boto3 has no types)
     """Return a client of boto3 that does not repeat failed requests."""
     return boto3.client(
         "s3",
@@ -47,7 +47,7 @@ def visitor(site: Site) -> httpx.Client:
     return httpx.Client(base_url=site.url, verify=trusted, trust_env=False, timeout=60)
 
 
-def contents(s3: Any, prefix: str, bucket: str = PUBLIC) -> dict[str, bytes]:  # noqa: ANN401
+def contents(s3: Any, prefix: str, bucket: str = PUBLIC) -> dict[str, bytes]:  # noqa: ANN401  (boto3 has no types)
     """Return the objects whose keys begin with a prefix."""
     keys = [one["Key"] for one in s3.list_objects_v2(Bucket=bucket, Prefix=prefix).get("Contents", [])]
     return {key.removeprefix(prefix): s3.get_object(Bucket=bucket, Key=key)["Body"].read() for key in keys}

@@ -26,7 +26,7 @@ RESTORE_SECONDS = 300
 
 def note(site: Site, text: str) -> str:
     """Commit a row, and return a time right after that."""
-    site.sql(f"INSERT INTO notes VALUES ('{text}')", "postgres")  # noqa: S608
+    site.sql(f"INSERT INTO notes VALUES ('{text}')", "postgres")  # noqa: S608  (our own text)
     return datetime.now(UTC).isoformat(" ")
 
 
@@ -166,7 +166,7 @@ def test_a_gigabyte_is_restored_within_five_minutes(site: Site) -> None:
     row = "encode(sha512(random()::text::bytea), 'hex') || repeat('x', 128)"
     site.sql("CREATE TABLE large (number int, text text)", "postgres")
     for _ in range(10):
-        site.sql(f"INSERT INTO large SELECT n, {row} FROM generate_series(1, 370000) n", "postgres")  # noqa: S608
+        site.sql(f"INSERT INTO large SELECT n, {row} FROM generate_series(1, 370000) n", "postgres")  # noqa: S608  (our own text)
     size = int(site.sql("SELECT pg_table_size('large')", "postgres")[0][0])
     assert size >= 1 << 30
     question = "SELECT count(*), sum(hashtext(text)) FROM large"
