@@ -17,12 +17,16 @@ import pathlib
 import ssl
 import subprocess
 import sys
+import time
 import urllib.parse
 from collections.abc import Iterable, Sequence
 from typing import Any
 
 CONTROL = "/usr/lib/rabbitmq/bin/rabbitmqctl"
 QUEUES = "/usr/lib/rabbitmq/bin/rabbitmq-queues"
+# After a start, the members on this node need some seconds to catch up. The program waits for that, rather than for its
+# next run.
+WAIT_SECONDS, PAUSE_SECONDS = 45, 2
 
 
 class ApiError(Exception):
@@ -154,6 +158,41 @@ def run(*command: str) -> str:
     return done.stdout.strip()
 
 
+def show(api: Api, config: dict[str, Any]) -> dict[str, Any]:
+    """Return the nodes that run, and where the members and the leader of each queue are."""
+    own = {(queue["vhost"], queue["name"]): queue["node"] for queue in config["queues"]}
+    shown = [
+        {
+            "queue": queue.name,
+            "leader": queue.leader,
+            "members": len(queue.members),
+            "online": len(queue.online),
+            "in_place": own.get((queue.vhost, queue.name), queue.leader) == queue.leader,
+        }
+        for vhost in config["vhosts"]
+        for queue in api.quorum_queues(vhost)
+    ]
+    return {"running": sorted(api.running_nodes()), "queues": shown}
+
+
+def take(api: Api, config: dict[str, Any]) -> bool:
+    """Take the memberships and leaderships that this node can take now; return whether it lacked none."""
+    node = config["node"]
+    queues = [queue for vhost in config["vhosts"] for queue in api.quorum_queues(vhost)]
+    if joins := to_join(queues, node):
+        for queue in joins:
+            run(QUEUES, "add_member", "--vhost", queue.vhost, queue.name, node)
+            print(f"<5>{queue.name}: {node} became a member", flush=True)
+        return False
+    mine = [(queue["vhost"], queue["name"]) for queue in config["queues"] if queue["node"] == node]
+    if all(queue.leader == node for queue in queues if (queue.vhost, queue.name) in mine):
+        return True
+    if moves := to_lead(queues, node, mine, api.running_nodes()):
+        answer = run(CONTROL, "eval", transfer(moves, node))
+        print(f"<5>{', '.join(queue.name for queue in moves)}: {node} takes the leadership: {answer}", flush=True)
+    return False
+
+
 def main() -> int:
     """Take the memberships and leaderships of this node. With --show, print where members and leaders are, as JSON."""
     parser = argparse.ArgumentParser(description=__doc__)
@@ -161,41 +200,24 @@ def main() -> int:
     parser.add_argument("--show", action="store_true", help="print the state of the queues and change nothing")
     arguments = parser.parse_args()
     config = json.loads(arguments.config.read_text(encoding="utf-8"))
-    node = config["node"]
     api = Api(
         config["address"], config["port"], user=config["user"], password=config["password"], ca_file=config["ca_file"]
     )
-    try:
-        queues = [queue for vhost in config["vhosts"] for queue in api.quorum_queues(vhost)]
-        if arguments.show:
-            own = {(queue["vhost"], queue["name"]): queue["node"] for queue in config["queues"]}
-            shown = [
-                {
-                    "queue": queue.name,
-                    "leader": queue.leader,
-                    "members": len(queue.members),
-                    "online": len(queue.online),
-                    "in_place": own.get((queue.vhost, queue.name), queue.leader) == queue.leader,
-                }
-                for queue in queues
-            ]
-            print(json.dumps({"running": sorted(api.running_nodes()), "queues": shown}))
+    give_up = time.monotonic() + WAIT_SECONDS
+    while True:
+        problem = None
+        try:
+            if arguments.show:
+                print(json.dumps(show(api, config)))
+            if arguments.show or take(api, config):
+                return 0
+        except ApiError as error:
+            problem = error
+        if arguments.show or time.monotonic() > give_up:
+            if problem:
+                print(f"<4>{problem}", file=sys.stderr)
             return 0
-        joins = to_join(queues, node)
-        for queue in joins:
-            run(QUEUES, "add_member", "--vhost", queue.vhost, queue.name, node)
-            print(f"<5>{queue.name}: {node} became a member", flush=True)
-        if joins:
-            queues = [queue for vhost in config["vhosts"] for queue in api.quorum_queues(vhost)]
-        mine = [(queue["vhost"], queue["name"]) for queue in config["queues"] if queue["node"] == node]
-        if any(queue.leader != node and (queue.vhost, queue.name) in mine for queue in queues):
-            moves = to_lead(queues, node, mine, api.running_nodes())
-            if moves:
-                answer = run(CONTROL, "eval", transfer(moves, node))
-                print(f"<5>{', '.join(queue.name for queue in moves)}: {node} takes the leadership: {answer}")
-    except ApiError as error:
-        print(f"<4>{error}", file=sys.stderr)
-    return 0
+        time.sleep(PAUSE_SECONDS)
 
 
 if __name__ == "__main__":

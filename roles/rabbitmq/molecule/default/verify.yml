@@ -104,6 +104,19 @@
         name: rabbitmq
         tasks_from: roll
 
+    - name: Check that a run which starts before the broker waits for it, and takes the leaders back
+      ansible.builtin.shell: |
+        set -e
+        systemctl stop rabbitmq-server
+        systemctl start --no-block rabbitmq-server
+        runuser -u rabbitmq -- /usr/local/lib/freehold/rabbitmq-spread >&2
+        /usr/local/lib/freehold/rabbitmq-spread --show
+      changed_when: true
+      register: rabbitmq_shown
+      failed_when: >-
+        (rabbitmq_shown.stdout | from_json).queues | selectattr('queue', 'match', 'intake-[0-9]$')
+        | selectattr('in_place') | selectattr('leader', 'eq', 'rabbit@' ~ inventory_hostname) | length != 1
+
 - name: Verify that a running broker on an unreachable host stays in the cluster
   hosts: rabbitmq[-1]
   become: true
