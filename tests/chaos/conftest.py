@@ -29,6 +29,7 @@ class Run:
     dark: float = 0.0
     on: float = 0.0
     healed: float = 0.0
+    starved: float = 0.0
     facts: dict[str, Any] = field(default_factory=dict)
 
 

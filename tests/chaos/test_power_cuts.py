@@ -8,11 +8,12 @@ import ssl
 import time
 import uuid
 from collections.abc import Callable
-from contextlib import closing
+from contextlib import closing, suppress
 from urllib.parse import urlencode, urlsplit
 
 import pytest
 
+from freehold.lab import machine
 from tests.chaos.conftest import SKUS, Run, report
 from tests.support import edge, faults, health, ledger, logs, panels, speed, traces, watch
 from tests.support.commands import freehold
@@ -39,6 +40,17 @@ SELECT WHERE pg_is_in_recovery() \watch interval=0.1 count=300 min_rows=1
 SELECT FROM pg_logical_emit_message(true, 'test', '');
 SELECT extract(epoch FROM clock_timestamp());
 """
+
+
+def starved_seconds(site: Site, host: str) -> float:
+    """Return for how long since its start a host had work, but other hosts and the test had all cores.
+
+    A server has cores of its own, so this time does not count. It is 0 if the kernel does not measure it.
+    """
+    pressure = f"/proc/{site.lab.host(host).pid}/root/sys/fs/cgroup/cpu.pressure"
+    with suppress(machine.LabError):
+        return int(machine.run("cat", pressure).rpartition("total=")[2]) / 1e6
+    return 0
 
 
 def cut_power(
@@ -78,8 +90,9 @@ def cut_power(
 
     run.load.during(events)
     # Asking all hosts costs as much as some hundred orders: not while their times are taken.
-    health.wait_until_whole(site, HEALED_SECONDS - (time.monotonic() - run.on))
+    health.wait_until_whole(site, HEALED_SECONDS - (time.monotonic() - run.on), lambda: starved_seconds(site, host))
     run.healed = time.monotonic()
+    run.starved = starved_seconds(site, host)
     return run
 
 
@@ -99,6 +112,7 @@ def count(site: Site, run: Run) -> ledger.Verdict:
         "p99_ms": load.quantile_ms(0.99),
         "slowest_ms": load.quantile_ms(1),
         "healed_s": round(run.healed - run.on, 1),
+        "starved_s": round(run.starved, 1),
         "unaided": True,
     }
     return verdict

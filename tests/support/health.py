@@ -22,15 +22,18 @@ def complaints(site: Site) -> list[str]:
         return [complaint for found in pool.map(lambda part: part(site), parts) for complaint in found]
 
 
-def wait_until_whole(site: Site, seconds: float = PATIENCE_SECONDS) -> float:
-    """Return how long it took until nobody complained; raises AssertionError with the complaints that were left."""
+def wait_until_whole(site: Site, seconds: float = PATIENCE_SECONDS, excused: Callable[[], float] = lambda: 0) -> float:
+    """Return how long it took until nobody complained; raises AssertionError with the complaints that were left.
+
+    `excused` returns seconds that do not count.
+    """
     start = time.monotonic()
     while True:
         found = complaints(site)
         passed = time.monotonic() - start
         if not found:
             return passed
-        if passed > seconds:
+        if passed > seconds + excused() or passed > max(seconds, PATIENCE_SECONDS):
             raise AssertionError(f"after {passed:.0f} s:\n" + "\n".join([*found, *_last_words(site)]))
         time.sleep(PAUSE_SECONDS)
 
