@@ -988,3 +988,21 @@ tests:
       - eval_time: 5m
         alertname: ValkeyPrimariesTogether
         exp_alerts: []
+
+  - name: "EtcdNearlyFull: at 85 %, but not at 75 %"
+    interval: 15s
+    input_series:
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{instance="data1", job="etcd", zone="a"}', values: '85x30'}
+      - {series: 'etcd_server_quota_backend_bytes{instance="data1", job="etcd", zone="a"}', values: '100x30'}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{instance="data2", job="etcd", zone="b"}', values: '75x30'}
+      - {series: 'etcd_server_quota_backend_bytes{instance="data2", job="etcd", zone="b"}', values: '100x30'}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: EtcdNearlyFull, exp_alerts: []}
+      - eval_time: 6m
+        alertname: EtcdNearlyFull
+        exp_alerts:
+          - exp_labels: {instance: data1, severity: warning}
+            exp_annotations:
+              dashboard: /d/freehold-etcd?var-host=data1
+              runbook: docs/runbooks/EtcdNearlyFull.md
+              summary: etcd on data1 uses 85% of its quota.

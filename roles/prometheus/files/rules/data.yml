@@ -31,6 +31,14 @@ groups:
             to reach the disk.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-etcd?var-host={{ $labels.instance }}"
           runbook: docs/runbooks/EtcdSlowDisk.md
+      - alert: EtcdNearlyFull
+        expr: max by (instance) (etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes) > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "etcd on {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota."
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-etcd?var-host={{ $labels.instance }}"
+          runbook: docs/runbooks/EtcdNearlyFull.md
       - alert: PostgresNoPrimary
         expr: sum(patroni_primary) == 0 or absent(patroni_primary)
         for: 30s
