@@ -1,9 +1,11 @@
 ---
-# New processes take over the listening sockets. The old ones finish their requests.
+# New processes take over the listening sockets. The old ones finish their requests. One host at a time, because a new
+# process opens all its connections to the app hosts at once.
 - name: Reload HAProxy
   ansible.builtin.systemd_service:
     name: haproxy
     state: reloaded
+  throttle: 1
   when: not (ansible_check_mode and __haproxy_installed is changed)
 
 # This takes up to a minute. Until then, and if it fails, HAProxy presents its certificate of the internal CA. After a

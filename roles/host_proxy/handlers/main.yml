@@ -4,4 +4,5 @@
   ansible.builtin.systemd_service:
     name: host-proxy
     state: reloaded
+  throttle: 1
   when: not ansible_check_mode
