@@ -356,8 +356,15 @@ class Member:
 
     def _switch_over(self) -> None:
         """Make a synchronous replica without lag the primary, preferably one that needs no restart itself."""
-        replicas = [m for m in self._members() if m["role"] in {"quorum_standby", "sync_standby"} and not m.get("lag")]
-        self._wait("no synchronous replica has caught up", lambda: bool(replicas))
+        replicas: list[dict[str, Any]] = []
+
+        def has_candidate() -> bool:
+            replicas[:] = [
+                m for m in self._members() if m["role"] in {"quorum_standby", "sync_standby"} and not m.get("lag")
+            ]
+            return bool(replicas)
+
+        self._wait("no synchronous replica has caught up", has_candidate)
         candidate = min(replicas, key=lambda m: (bool(m.get("pending_restart")), m["name"]))["name"]
         body = {"leader": self._name, "candidate": candidate}
         status, text = self._rest.ask(self._name, "/switchover", "POST", body, timeout=60)
