@@ -380,3 +380,30 @@ tests:
       - eval_time: 1m
         alertname: CertificateEndsSoon
         exp_alerts: []
+
+  - name: "CertificateEndsInDays: in four days, but not in six"
+    interval: 15s
+    input_series:
+      - series: 'host_certificate_not_after_timestamp_seconds{certificate="patroni", instance="data1", job="node", zone="a"}'
+        values: '345660x100'
+      - series: 'host_certificate_not_after_timestamp_seconds{certificate="etcd", instance="data1", job="node", zone="a"}'
+        values: '518460x100'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: CertificateEndsInDays
+        exp_alerts:
+          - exp_labels: {certificate: "patroni", instance: "data1", severity: "critical", zone: "a"}
+            exp_annotations:
+              dashboard: "/d/freehold-edge"
+              runbook: "docs/runbooks/CertificateEndsSoon.md"
+              summary: "data1: the certificate patroni expires in 4d 0h 0m 0s."
+
+  - name: "CertificateEndsInDays: not yet"
+    interval: 15s
+    input_series:
+      - series: 'probe_ssl_earliest_cert_expiry{instance="ops1", job="probe", url="https://10.0.0.1/", zone="a"}'
+        values: '864060x100'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: CertificateEndsInDays
+        exp_alerts: []

@@ -40,6 +40,8 @@ pki:
     says: [topology_state_dir is empty]
   - vars: {topology_certificate_renew_days: 90}
     says: ["topology_certificate_renew_days must be less than topology_certificate_days, 90 (it is 90)"]
+  - vars: {topology_certificate_renew_days: 0}
+    says: ["topology_certificate_renew_days must be more than 0 (it is 0)"]
 firewall:
   - vars: {topology_controller_networks: [203.0.113.10, "2001:db8::/64", 203.0.113.0/33]}
     says: [topology_controller_networks must have IPv4 networks, "(it has 2001:db8::/64, 203.0.113.0/33)"]

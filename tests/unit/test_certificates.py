@@ -47,6 +47,8 @@ def test_a_renewed_certificate_is_read(name: str) -> None:
     assert (name in ports) == (name not in CLIENTS)
     if name not in CLIENTS | NEED_NO_RELOAD:
         assert TASKS[name].get("notify"), f"nobody has {name} read its new certificate"
+    # The host's timer must do what the handler does.
+    assert ("reload" in TASKS[name]["freehold.platform.certificate"]) == ("notify" in TASKS[name])
 
 
 def certify(folder: Path, name: str, days: int, organization: str = "Freehold") -> float:

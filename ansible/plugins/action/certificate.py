@@ -1,13 +1,15 @@
-"""Give a host a certificate of the internal CA. The host creates its key, and the CA's key stays on the controller."""
+"""Give a host certificates of the internal CA. The host creates its keys, and the CA's key stays on the controller."""
 
 from __future__ import annotations
 
 import datetime
 import ipaddress
 import os
+import time
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
+from ansible_collections.freehold.platform.plugins.module_utils.certificate_series import EARLY_SECONDS
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
@@ -17,10 +19,10 @@ from ansible.plugins.action import ActionBase
 
 
 class ActionModule(ActionBase):
-    """Check the certificate on the host. If it needs a new one, sign the host's request."""
+    """Check the certificate on the host. If it needs a new series, sign the host's requests."""
 
     _supports_check_mode = True
-    _VALID_ARGS = frozenset({"name", "owner", "group", "mode", "names", "addresses", "common_name"})
+    _VALID_ARGS = frozenset({"name", "owner", "group", "mode", "names", "addresses", "common_name", "reload"})
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         """Return the module's result. `reason` shows why there is a new certificate, or why it must be loaded again."""
@@ -54,17 +56,20 @@ class ActionModule(ActionBase):
             common_name=arguments.get("common_name") or host,
             directory=str(value("topology_pki_dir")),
             authority=ca_pem,
-            renew_days=int(value("topology_certificate_renew_days")),
-            # Without a handler to notify, the service loads a new certificate by itself.
+            terms={name: float(value(f"topology_certificate_{name}")) for name in ("days", "renew_days", "ahead_days")},
+            now=int(time.time()),
             address=address,
-            ports=value("topology_certificate_ports").get(arguments["name"], []) if self._task.notify else [],
+            ports=value("topology_certificate_ports").get(arguments["name"], []),
+            # Without a handler to notify, the service loads a new certificate by itself.
+            notifies=bool(self._task.notify),
         )
         answer = self._execute_module("freehold.platform.certificate", arguments, task_vars=task_vars)
-        if not answer.get("failed") and answer.get("request"):
-            signed = _sign(authority, answer["request"], days=int(value("topology_certificate_days")))
+        if not answer.get("failed") and answer.get("requests"):
+            issuer, key = _authority(authority)
+            signed = [_sign(issuer, key, **request) for request in answer["requests"]]
             reason = answer["reason"]
             answer = self._execute_module(
-                "freehold.platform.certificate", arguments | {"certificate": signed}, task_vars=task_vars
+                "freehold.platform.certificate", arguments | {"certificates": signed}, task_vars=task_vars
             )
             answer["reason"] = reason
         result.update(answer)
@@ -72,22 +77,28 @@ class ActionModule(ActionBase):
         return result
 
 
-def _sign(authority: str, request: str, *, days: int) -> str:
-    """Return the PEM certificate for a PEM request, valid from five minutes ago for `days` days.
-
-    The names come from the request. It can be trusted, since the module sent it over SSH and got the names from this
-    plugin.
-    """
-    with open(os.path.join(authority, "ca.key"), "rb") as file:
+def _authority(folder: str) -> tuple[x509.Certificate, ec.EllipticCurvePrivateKey]:
+    """Return the certificate and the key of the CA that signs."""
+    with open(os.path.join(folder, "ca.key"), "rb") as file:
         key = serialization.load_pem_private_key(file.read(), password=None)
     if not isinstance(key, ec.EllipticCurvePrivateKey):
         raise AnsibleActionFail("ca.key is not an elliptic-curve key")
-    with open(os.path.join(authority, "ca.crt"), "rb") as file:
+    with open(os.path.join(folder, "ca.crt"), "rb") as file:
         issuer = x509.load_pem_x509_certificate(file.read())
+    if issuer.public_key() != key.public_key():
+        raise AnsibleActionFail(f"{folder}: ca.key does not belong to the first certificate in ca.crt.")
+    return issuer, key
+
+
+def _sign(issuer: x509.Certificate, key: ec.EllipticCurvePrivateKey, request: str, due: float, end: float) -> str:
+    """Return the PEM certificate for a PEM request, valid from a day before it is due until its end.
+
+    Names and times come from the request. It can be trusted, since the module sent it over SSH and got them from this
+    plugin.
+    """
     csr = x509.load_pem_x509_csr(request.encode())
     if not csr.is_signature_valid:
         raise AnsibleActionFail("the certificate request's signature is not valid")
-    now = datetime.datetime.now(datetime.UTC)
     names = csr.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
     for name in names.get_values_for_type(x509.IPAddress):
         ipaddress.ip_address(str(name))
@@ -97,8 +108,8 @@ def _sign(authority: str, request: str, *, days: int) -> str:
         .issuer_name(issuer.subject)
         .public_key(csr.public_key())
         .serial_number(x509.random_serial_number())
-        .not_valid_before(now - datetime.timedelta(minutes=5))
-        .not_valid_after(now + datetime.timedelta(days=days))
+        .not_valid_before(datetime.datetime.fromtimestamp(due - EARLY_SECONDS, datetime.UTC))
+        .not_valid_after(datetime.datetime.fromtimestamp(end, datetime.UTC))
         .add_extension(names, critical=False)
         .add_extension(x509.BasicConstraints(ca=False, path_length=None), critical=True)
         .add_extension(

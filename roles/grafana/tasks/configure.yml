@@ -4,6 +4,7 @@
     name: grafana
     group: grafana
     names: ["{{ topology_grafana_name }}"]
+    reload: [systemctl, try-restart, grafana]
   notify: Restart Grafana
   register: __grafana_certificate
   tags: [certificates]

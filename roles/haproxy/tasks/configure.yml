@@ -6,6 +6,7 @@
     group: haproxy
     names: ["edge.{{ topology_domain }}", "api.{{ topology_domain }}"]
     addresses: "{{ [topology_vip] | select }}"
+    reload: [systemctl, try-reload-or-restart, haproxy]
   notify: Reload HAProxy
   tags: [certificates]
 

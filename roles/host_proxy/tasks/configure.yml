@@ -4,6 +4,7 @@
     name: host_proxy
     group: haproxy
     names: ["registry.{{ topology_domain }}"]
+    reload: [systemctl, try-reload-or-restart, host-proxy]
   notify: Reload the host proxy
   tags: [certificates]
 

@@ -4,6 +4,7 @@
     name: patroni
     group: postgres
     names: ["postgres.{{ topology_domain }}"]
+    reload: [systemctl, try-reload-or-restart, patroni]
   notify: Reload the certificate in Patroni and PostgreSQL
   tags: [certificates]
 

@@ -4,6 +4,7 @@
     name: pgbouncer
     group: pgbouncer
     names: ["postgres.{{ topology_domain }}"]
+    reload: [systemctl, try-reload-or-restart, pgbouncer]
   notify: Reload PgBouncer
   tags: [certificates]
 

@@ -8,9 +8,18 @@
   become: false
   run_once: true
 
-- name: Copy the CA certificate to the host
+- name: Copy the CA certificate and the program that renews certificates to the host
   freehold.platform.config_files:
     directories: [{path: "{{ topology_pki_dir }}"}]
     files:
       - dest: "{{ topology_ca_file }}"
-        content: "{{ lookup('ansible.builtin.file', __pki_authority) ~ '\n' if __pki_authority is file else '' }}"
+        content: >-
+          {{ '' if ansible_check_mode and __pki_authority is not file
+             else lookup('ansible.builtin.file', __pki_authority, rstrip=false) }}
+      - {copy: renew.py, dest: "{{ __pki_program_dir }}/renew.py"}
+      - {module_utils: certificate_series.py, dest: "{{ __pki_program_dir }}/certificate_series.py"}
+      - {module_utils: served_certificates.py, dest: "{{ __pki_program_dir }}/served_certificates.py"}
+      - {src: renew.service.j2, dest: /etc/systemd/system/renew-certificates.service}
+      - {src: renew.timer.j2, dest: /etc/systemd/system/renew-certificates.timer}
+  register: __pki_written
+  tags: [certificates]

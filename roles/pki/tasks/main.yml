@@ -7,3 +7,6 @@
 
 - name: Write the configuration
   ansible.builtin.import_tasks: configure.yml
+
+- name: Start the timer
+  ansible.builtin.import_tasks: service.yml

@@ -4,6 +4,7 @@
     name: rabbitmq
     group: rabbitmq
     names: ["rabbitmq.{{ topology_domain }}", "{{ __rabbitmq_name }}"]
+    reload: [sh, -c, "! systemctl is-active --quiet rabbitmq-server || rabbitmqctl eval 'ssl:clear_pem_cache().'"]
   tags: [certificates]
   notify: Reload the certificates in RabbitMQ
 

@@ -4,6 +4,7 @@
     name: swift
     group: swift
     names: "{{ __swift_ports | map('regex_replace', '$', '.swift.' ~ topology_domain) }}"
+    reload: [systemctl, try-reload-or-restart, swift-gateway]
   notify: Reload Swift's gateway
   tags: [certificates]
 

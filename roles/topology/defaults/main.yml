@@ -35,6 +35,7 @@ topology_pki_dir: /etc/freehold/pki
 topology_ca_file: "{{ topology_pki_dir }}/ca.crt"
 topology_certificate_days: 90
 topology_certificate_renew_days: 30
+topology_certificate_ahead_days: 3650
 
 # Networks of each tier. The firewalls allow these, so that a new host inside them needs no change on the others.
 # Hosts of the group `standby` count as app hosts. These tiers can be empty, and add to the data hosts:

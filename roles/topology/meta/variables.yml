@@ -74,12 +74,18 @@ argument_specs:
         default: '{{ topology_pki_dir }}/ca.crt'
       topology_certificate_days:
         description: How long a certificate is valid, in days.
-        type: int
+        type: float
         default: 90
       topology_certificate_renew_days:
-        description: C(make converge) renews certificates that expire in fewer days.
-        type: int
+        description: A host changes to its next certificate this many days before the present one expires.
+        type: float
         default: 30
+      topology_certificate_ahead_days:
+        description: >-
+          For how many days a host gets certificates in advance, at most 200 for each service. After that, it needs
+          C(make converge). With 0, only C(make converge) renews certificates.
+        type: float
+        default: 3650
       topology_tiers:
         description: Tiers of hosts. Each is a group of the inventory.
         type: list

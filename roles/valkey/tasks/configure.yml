@@ -4,6 +4,9 @@
     name: valkey
     group: valkey
     names: ["valkey.{{ topology_domain }}"]
+    reload: >-
+      {{ [__valkey_load_command, __valkey_password_file, __valkey_address]
+         + __valkey_instances | map(attribute='name') | list }}
   tags: [certificates]
   notify: Apply the settings of Valkey
 

@@ -2,6 +2,8 @@
 __valkey_packages: [prometheus-redis-exporter, valkey-server, valkey-tools]
 __valkey_target: freehold-valkey.target
 __valkey_spread_seconds: 15
+__valkey_load_command: /usr/local/lib/freehold/valkey-load-certificate
+__valkey_password_file: /etc/freehold/valkey-admin-password
 __valkey_open_files: 20000
 # Memory that an instance needs in addition to its data: for the program, and for buffers of clients and replicas.
 __valkey_overhead_mb: 24
@@ -115,6 +117,8 @@ __valkey_files:
   - {src: spread.service.j2, dest: /etc/systemd/system/freehold-valkey-spread.service}
   - {src: spread.timer.j2, dest: /etc/systemd/system/freehold-valkey-spread.timer}
   - {module_utils: valkey_spread.py, dest: /usr/local/lib/freehold/valkey-spread, mode: "0755"}
+  - {copy: load-certificate, dest: "{{ __valkey_load_command }}", mode: "0755"}
+  - {content: "{{ valkey_admin_password }}", dest: "{{ __valkey_password_file }}", mode: "0600", secret: true}
   - src: users.acl.j2
     dest: /etc/valkey/users.acl
     owner: valkey

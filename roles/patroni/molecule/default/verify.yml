@@ -287,6 +287,7 @@
         name: patroni
         group: postgres
         names: ["postgres.{{ topology_domain }}"]
+        reload: [systemctl, try-reload-or-restart, patroni]
       vars:
         topology_certificate_days: "{{ patroni_renewal.topology_certificate_days }}"
         topology_certificate_renew_days: "{{ patroni_renewal.topology_certificate_renew_days }}"

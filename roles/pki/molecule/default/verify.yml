@@ -26,14 +26,36 @@
       changed_when: false
       register: pki_before
 
-    - name: Renew the certificate because it expires too soon
+    - name: Replace it by certificates that are valid for a minute, with a new one every five seconds
       freehold.platform.certificate:
         name: verify
         names: [verify.freehold.internal]
+        reload: [touch, /run/verify-reloaded]
       vars:
-        topology_certificate_renew_days: "{{ topology_certificate_days }}"
+        topology_certificate_days: "{{ 60 / 86400 }}"
+        topology_certificate_renew_days: "{{ 55 / 86400 }}"
       register: pki_renewed
-      failed_when: pki_renewed is not changed or 'days' not in pki_renewed.reason
+      failed_when: pki_renewed is not changed or 'periods' not in pki_renewed.reason
+
+    - name: Check that the host installs the next certificate by itself, and that it is valid
+      ansible.builtin.shell: |
+        set -eu
+        cd {{ topology_pki_dir }}
+        rm -f /run/verify-reloaded
+        key=$(cat verify.key)
+        sleep 5
+        systemctl is-active renew-certificates.timer
+        systemctl start renew-certificates.service
+        test "$key" != "$(cat verify.key)"
+        test -e /run/verify-reloaded
+        test "$(openssl pkey -pubout -in verify.key)" = "$(openssl x509 -noout -pubkey -in verify.crt)"
+        openssl verify -CAfile ca.crt -verify_hostname verify.freehold.internal verify.crt
+      changed_when: true
+
+    - name: Return to the usual periods
+      freehold.platform.certificate:
+        name: verify
+        names: [verify.freehold.internal]
 
     - name: Read the fingerprint again
       ansible.builtin.command: "openssl x509 -noout -fingerprint -in {{ topology_pki_dir }}/verify.crt"

@@ -64,3 +64,16 @@ groups:
             certificate {{ $labels.certificate }}{{ end }} expires in {{ $value | humanizeDuration }}.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge"
           runbook: docs/runbooks/CertificateEndsSoon.md
+
+      - alert: CertificateEndsInDays
+        expr: >-
+          min by (url) (probe_ssl_earliest_cert_expiry) - time() < 5 * 86400
+          or min by (instance, zone, certificate) ({__name__=~"host_certificate_(served_)?not_after_timestamp_seconds"})
+          - time() < 5 * 86400
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            {{ with $labels.url }}The certificate that users see at {{ . }}{{ else }}{{ $labels.instance }}: the
+            certificate {{ $labels.certificate }}{{ end }} expires in {{ $value | humanizeDuration }}.
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge"
+          runbook: docs/runbooks/CertificateEndsSoon.md

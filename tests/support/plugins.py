@@ -1,0 +1,20 @@
+"""Files of ansible/plugins as Python modules, for tests without Ansible."""
+
+from __future__ import annotations
+
+import importlib.util
+import sys
+from pathlib import Path
+from types import ModuleType
+
+FOLDER = Path(__file__).resolve().parents[2] / "ansible/plugins"
+
+
+def load(path: str) -> ModuleType:
+    """Return a plugin, by its path in that folder without `.py`."""
+    spec = importlib.util.spec_from_file_location(path.replace("/", "_"), FOLDER / f"{path}.py")
+    assert spec is not None
+    assert spec.loader is not None
+    module = sys.modules[spec.name] = importlib.util.module_from_spec(spec)
+    spec.loader.exec_module(module)
+    return module
