@@ -131,6 +131,9 @@ def create(lab: LabState, spec: HostSpec) -> None:
             *("--ip", spec.address, "--mac-address", _mac(spec.address), "--no-hosts"),
             *("--memory", f"{spec.memory_mb}m", "--memory-swap", f"{spec.memory_mb}m", "--cpus", f"{spec.cpus:g}"),
             *("--shm-size", f"{spec.memory_mb // 2}m", "--stop-timeout", "30"),
+            # A reboot ends the container with a signal's status. `podman kill` and `podman stop` are not followed by a
+            # restart.
+            "--restart=on-failure",
             *("--systemd=always", "--cgroupns=private", "--cap-add=all", "--cap-drop=SYS_TIME"),
             *cgroups.placing(lab),
             *("--security-opt", "unmask=ALL", "--security-opt", "seccomp=unconfined"),
@@ -154,6 +157,11 @@ def _personalize(lab: LabState, root: Path, spec: HostSpec) -> None:
     run("chmod", "0600", str(authorized))
     hosts = f"127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback\n{spec.address} {spec.name}\n"
     run("tee", str(root / "etc" / "hosts"), data=hosts)
+    # With the status 0, podman does not start a host again that was powered off.
+    for unit in ("poweroff", "halt"):
+        folder = root / f"etc/systemd/system/systemd-{unit}.service.d"
+        run("install", "-d", str(folder))
+        run("tee", str(folder / "lab.conf"), data="[Unit]\nSuccessAction=exit-force\n[Service]\nType=oneshot\n")
     if hybrid_cgroups():
         # The hosts see no pids controller, and podman inside them would insist on one.
         run("install", "-d", str(root / "etc/containers/containers.conf.d"))
