@@ -15,7 +15,7 @@ from pathlib import Path
 import rich_click as click
 from click.shell_completion import get_completion_class
 
-from freehold import backup_commands, paths
+from freehold import backup_commands, maintenance_commands, paths
 from freehold.command import Command, Commands, hint
 from freehold.errors import MISUSED, UserError
 from freehold.lab_commands import lab
@@ -459,7 +459,7 @@ def _completion(shell: str) -> None:
     print(source(freehold, {}, "freehold", COMPLETION).source())
 
 
-for _added in backup_commands.COMMANDS:
+for _added in (*maintenance_commands.COMMANDS, *backup_commands.COMMANDS):
     freehold.add_command(_added)
 
 

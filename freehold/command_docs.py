@@ -7,7 +7,7 @@ from functools import partial
 
 import rich_click as click
 
-from freehold import backup_commands, paths, testing
+from freehold import backup_commands, maintenance_commands, paths, testing
 from freehold.cli import DEVELOP, OPERATE, START, freehold
 from freehold.command import Command
 from freehold.lab_commands import lab
@@ -16,6 +16,7 @@ from freehold.options import INVENTORY
 from freehold.parameters import MAKE, Described
 
 PAGE = paths.HOME / "docs/reference/commands.md"
+PANELS = (START, OPERATE, maintenance_commands.PANEL, backup_commands.PANEL, DEVELOP)
 
 
 def page() -> str:
@@ -61,7 +62,7 @@ def _option(command: str, option: Described) -> str:
 
 
 TABLES: dict[str, Callable[[], Iterator[str]]] = {
-    **{panel: partial(_commands, panel) for panel in (START, OPERATE, backup_commands.PANEL, DEVELOP)},
+    **{panel: partial(_commands, panel) for panel in PANELS},
     "tiers": _tiers,
     "lab": _lab,
     "options": _options,

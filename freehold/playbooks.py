@@ -179,12 +179,12 @@ def variables(inventory: str, hosts: str, *names: str) -> dict[str, dict[str, An
     return {host: answer["msg"] for host, answer in answers.items()}
 
 
-def answers(inventory: str, hosts: str, name: str) -> dict[str, dict[str, Any]]:
+def answers(inventory: str, hosts: str, name: str, *arguments: str) -> dict[str, dict[str, Any]]:
     """Return what the last task of a playbook returned on each of its hosts, with the reason in `msg` if it failed.
 
     `hosts` must be the hosts of the playbook. Raises InventoryError if the inventory cannot be read or lacks them.
     """
-    return _answers(inventory, hosts, ["ansible-playbook", playbook(name)])
+    return _answers(inventory, hosts, ["ansible-playbook", *arguments, playbook(name)])
 
 
 # What Ansible's variables for SSH become, in the order of its own command: ssh takes the first value of an option. Of

@@ -21,6 +21,7 @@ PKI = "/etc/freehold/pki"
 # What unattended-upgrades leaves alone, and where the versions that Debian has are known from.
 PACKAGES, LISTS = "/etc/apt/apt.conf.d/52freehold-packages", "/var/lib/apt/lists"
 OLD_DAYS = 7
+PENDING = "/usr/local/lib/freehold/pending-updates"
 PATRONI = "/etc/freehold/patroni/patroni.yml"
 SPREAD = "/etc/valkey/spread.json"
 # Debian's package of each part, and the unit that its role enables. Hosts can have packages that they do not use.
@@ -205,6 +206,12 @@ def updates() -> str:
     return f"{waiting}{age}" if waiting or age else ""
 
 
+def restart() -> dict[str, Any]:
+    """Return the `reasons` why the host needs a restart, and whether an update is `unfinished`."""
+    found: dict[str, Any] = json.loads(run(PENDING, "--restart")) if os.path.exists(PENDING) else {}
+    return found
+
+
 def units(started: list[str]) -> dict[str, str]:
     """Return the state of each unit that the platform runs here, and of every unit that failed."""
     patterns = {unit for unit in PARTS.values() if unit.endswith(".service")}
@@ -236,6 +243,7 @@ def status(vip: str = "") -> dict[str, Any]:
     started = enabled()
     known = versions(started)
     answers: dict[str, Any] = {"versions": known, "units": tell(units, started), "updates": tell(updates)}
+    answers["restart"] = tell(restart)
     if os.path.exists(SPREAD):
         with open(SPREAD, encoding="utf-8") as file:
             spread = json.load(file)

@@ -17,7 +17,7 @@ from freehold.progress import console
 
 PROBE = paths.PACKAGE / "probe.py"
 NO_RECEIVERS = "nobody: alertmanager_receivers is empty, see docs/how-to/alerts.md"
-RUNNING = {"running", "listening", "exited"}
+RUNNING = {"running", "listening", "exited", "reloading"}
 # Alerts fire if anything is wrong, but for this one: it always fires, to show that alerting works.
 HEARTBEAT = "DeadMansSwitch"
 
@@ -69,6 +69,7 @@ class Status:
     alerts: list[str] | None = None
     alert_receivers: list[str] = field(default_factory=list)
     backups: str = ""
+    restarts: dict[str, list[str]] = field(default_factory=dict)
     skipped: dict[str, str] = field(default_factory=dict)
     problems: list[str] = field(default_factory=list)
 
@@ -118,6 +119,7 @@ def summarise(inventory: str, variables: Answers, answers: Answers) -> Status:
         status.problems += _unless_one(f"virtual IP {status.vip}", status.vip_hosts)
     _add_leaders(status, answers)
     _add_alerts(status, answers)
+    _add_restarts(status, answers)
     status.problems += [f"{host}: {answer['problem']}" for host, answer in answers.items() if answer.get("problem")]
     status.problems += [
         f"{name}: {unit} is {state}"
@@ -206,6 +208,19 @@ def _add_alerts(status: Status, answers: Answers) -> None:
         status.problems.append("Prometheus: its rules are not evaluated")
 
 
+def _add_restarts(status: Status, answers: Answers) -> None:
+    """Add the hosts that need a restart, and those that are not back from an update."""
+    for host, answer in answers.items():
+        found = answer.get("restart", {})
+        if isinstance(found, str):
+            status.problems.append(f"{host}: {found}")
+            continue
+        if found.get("reasons"):
+            status.restarts[host] = found["reasons"]
+        if found.get("unfinished"):
+            status.problems.append(f"{host}: its update has not ended. If none is running, run the update again")
+
+
 def _counts(answers: Answers, label: str, ready: str, prefix: str) -> dict[str, Count]:
     """Return how many there are of each service or tier whose number follows the load."""
     numbers = {
@@ -257,6 +272,7 @@ def _print(status: Status) -> None:
         "failover": "none: all data is on one host" if len(_data_hosts(status)) == 1 else "",
         "packages to update": ", ".join(f"{name} {host.updates}" for name, host in status.hosts.items() if host.updates)
         or "none",
+        "hosts to restart": "; ".join(f"{name}: {', '.join(why)}" for name, why in status.restarts.items()),
     }
     for name, text in lines.items():
         if text:

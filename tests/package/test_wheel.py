@@ -36,7 +36,7 @@ def test_the_wheel_has_every_role_plugin_and_playbook(wheel: Path) -> None:
         names = set(archive.namelist())
     wanted = {
         name.replace("ansible/plugins/", "plugins/").replace("ansible/", "playbooks/")
-        for name in tracked("roles", "ansible/*.yml", "ansible/plugins")
+        for name in tracked("roles", "ansible/*.yml", "ansible/tasks", "ansible/plugins")
         if "/molecule/" not in name and not name.startswith("ansible/collections/")
     }
     assert wanted

@@ -9,12 +9,10 @@ import sys
 from tests.support.site import PATIENCE_SECONDS, ROOT
 
 
-def freehold(*words: str, stdin: str = "") -> str:
+def freehold(*words: str, stdin: str = "", seconds: float = PATIENCE_SECONDS) -> str:
     """Return what a command of the Makefile printed; it must succeed."""
     inventory = os.environ.get("FREEHOLD_INVENTORY", "lab")
     command = [sys.executable, "-m", "freehold", words[0], "--inventory", inventory, *words[1:]]
-    done = subprocess.run(
-        command, input=stdin, capture_output=True, text=True, check=False, cwd=ROOT, timeout=PATIENCE_SECONDS
-    )
+    done = subprocess.run(command, input=stdin, capture_output=True, text=True, check=False, cwd=ROOT, timeout=seconds)
     assert done.returncode == 0, done.stdout + done.stderr
     return done.stdout

@@ -148,6 +148,11 @@ def test_status_names_the_leaders() -> None:
         # A member that knows no leader leaves the field out.
         ("data1", ANSWERS["data1"] | {"etcd": [{"Status": {"header": {"member_id": 7}}}]}, "etcd leader: on no host"),
         ("ops1", ANSWERS["ops1"] | {"alerts": "RuntimeError: no answer"}, "Prometheus: no answer from ops1"),
+        (
+            "data1",
+            ANSWERS["data1"] | {"restart": {"reasons": [], "unfinished": True}},
+            "data1: its update has not ended. If none is running, run the update again",
+        ),
         ("ops1", ANSWERS["ops1"] | {"alerts": []}, "Prometheus: its rules are not evaluated"),
     ],
 )

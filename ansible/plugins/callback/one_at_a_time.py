@@ -30,7 +30,16 @@ description:
 requirements: []
 """
 
-CHANGING = {"aws.yml", "aws_destroy.yml", "deploy.yml", "restore.yml", "scale.yml", "site.yml"}
+CHANGING = {
+    "aws.yml",
+    "aws_destroy.yml",
+    "deploy.yml",
+    "replace_ca.yml",
+    "restore.yml",
+    "scale.yml",
+    "site.yml",
+    "update.yml",
+}
 
 
 class CallbackModule(CallbackBase):

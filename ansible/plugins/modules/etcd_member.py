@@ -26,8 +26,9 @@ description:
     the member is healthy, enables authentication, and creates or changes C(users).
   - C(restarted) fails unless every other member is healthy. It hands the leadership to another member, restarts this
     one, and waits until it has caught up.
+  - C(whole) waits until every member is healthy.
 options:
-  state: {type: str, choices: [look, present, restarted], required: true}
+  state: {type: str, choices: [look, present, restarted, whole], required: true}
   connection:
     description: How to reach the cluster.
     type: dict
@@ -320,6 +321,11 @@ class Member:
             self._root(self._name)  # it has forgotten who was logged in
             self._wait(f"{self._name} has not caught up", self._has_caught_up)
 
+    def whole(self) -> None:
+        """Wait until every member is healthy."""
+        for name in sorted(self._members):
+            self._wait(f"{name} is not healthy", functools.partial(self._gateway.is_healthy, name))
+
     def _has_caught_up(self) -> bool:
         try:
             return self._applied(self._name) >= self._applied(self._others[0]) - 100
@@ -341,7 +347,7 @@ def main() -> None:
     """Run the module."""
     module = AnsibleModule(
         argument_spec={
-            "state": {"type": "str", "choices": ["look", "present", "restarted"], "required": True},
+            "state": {"type": "str", "choices": ["look", "present", "restarted", "whole"], "required": True},
             "connection": {
                 "type": "dict",
                 "required": True,
@@ -381,6 +387,8 @@ def main() -> None:
             member.present()
         elif module.params["state"] == "restarted":
             member.restarted()
+        elif module.params["state"] == "whole":
+            member.whole()
     except (ApiError, OSError, http.client.HTTPException) as error:
         module.fail_json(msg=f"etcd: {error}", did=member.did)
     module.exit_json(changed=bool(member.did), data=member.has_data, running=member.is_running, did=member.did)

@@ -33,8 +33,10 @@ description:
   - C(reloaded) makes Patroni and PostgreSQL load a renewed certificate, and waits until both present it.
   - C(restarted) restarts Patroni with its PostgreSQL and waits until it streams again. If this member is the primary,
     another one takes over first.
+  - C(whole) waits until the cluster has a primary, and every other member streams from it.
+  - C(drained) does the same, and then makes another member the primary if this one is.
 options:
-  state: {type: str, choices: [present, reloaded, restarted], required: true}
+  state: {type: str, choices: [present, reloaded, restarted, whole, drained], required: true}
   connection:
     description: How to reach the cluster.
     type: dict
@@ -344,6 +346,33 @@ class Member:
         )
         self._wait("the cluster has no primary and synchronous replica", self._others_are_well)
 
+    def whole(self) -> None:
+        """Wait until any one member can fail."""
+        self._wait("the cluster is not whole", self._is_whole)
+        self.is_primary = self._rest.status(self._name).get("role") == "primary"
+
+    def drained(self) -> None:
+        """Wait until the cluster is whole with another member as its primary."""
+        self.whole()
+        if self.is_primary and self._awaited and not self._module.check_mode:
+            self._switch_over()
+            self.whole()
+
+    def _is_whole(self) -> bool:
+        try:
+            members = {member["name"]: member for member in self._members()}
+        except (OSError, http.client.HTTPException, ValueError, KeyError):
+            return False
+        followers = self._connection["followers"]
+        found = sorted(
+            f"{members[name]['role']} {members[name]['state']}".replace("sync_", "quorum_")
+            for name in {self._name, *self._awaited} - set(followers)
+            if name in members
+        )
+        standbys = len(self._connection["members"]) - len(followers) - 1
+        follows = self._name not in followers or members.get(self._name, {}).get("state") == "streaming"
+        return follows and found == ["leader running", *["quorum_standby streaming"] * standbys]
+
     def _members(self) -> list[dict[str, Any]]:
         members: list[dict[str, Any]] = json.loads(self._rest.ask(self._name, "/cluster")[1])["members"]
         return members
@@ -508,7 +537,13 @@ class Databases:
                     )
 
 
-STATES = {"present": Member.present, "reloaded": Member.reloaded, "restarted": Member.restarted}
+STATES = {
+    "present": Member.present,
+    "reloaded": Member.reloaded,
+    "restarted": Member.restarted,
+    "whole": Member.whole,
+    "drained": Member.drained,
+}
 
 
 def main() -> None:

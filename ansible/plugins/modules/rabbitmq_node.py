@@ -30,18 +30,20 @@ description:
     C(addresses), transfers the node's leaderships to others, stops the node for good, removes it from the cluster and
     deletes its data.
   - C(reloaded) makes the node load its certificates again.
+  - C(whole) waits until every queue has all its members. C(drained) then transfers the node's leaderships to others and
+    closes its clients' connections. C(revived) undoes that, and waits like C(whole).
 options:
   state:
     description: The operation.
     type: str
-    choices: [looked, started, restarted, gone, reloaded]
+    choices: [looked, started, restarted, gone, reloaded, whole, drained, revived]
     required: true
   name:
     description: Name of this host; the node is C(rabbit@name).
     type: str
     required: true
   addresses:
-    description: Address of each host of the cluster, by name. Required for C(started), C(restarted) and C(gone).
+    description: Address of each host of the cluster, by name. Required except for C(looked) and C(reloaded).
     type: dict
   may_found:
     description: Whether no node of the cluster has data.
@@ -165,6 +167,25 @@ class Node:
         if code:
             self._module.fail_json(msg=f"{self.name} does not start again: {self._log() or err}")
         self._until(self._whole, "was restarted, but not every queue has all its members again")
+
+    def wait_until_whole(self) -> None:
+        """Return when every node runs and every queue has all its members."""
+        self._until(self._whole, "sees a stopped node, or a queue that lacks a member")
+
+    def drain(self) -> None:
+        """Give leaderships and clients to the other nodes, when every queue has all its members."""
+        self.wait_until_whole()
+        self.actions.append("drained")
+        if not self._module.check_mode:
+            self._run("systemctl", "stop", f"{SPREAD}.timer", f"{SPREAD}.service")
+            self._run("nice", "rabbitmq-upgrade", "drain")
+
+    def revive(self) -> None:
+        """End a drain, if no restart has ended it."""
+        if not self._module.check_mode:
+            self._run("nice", "rabbitmq-upgrade", "revive")
+            self._run("systemctl", "start", f"{SPREAD}.timer")
+        self.wait_until_whole()
 
     def leave(self) -> None:
         """Leave the cluster for good, when every queue has a member on each remaining host."""
@@ -334,6 +355,9 @@ STATES: dict[str, Callable[[Node], None]] = {
     "restarted": Node.restart,
     "gone": Node.leave,
     "reloaded": Node.reload,
+    "whole": Node.wait_until_whole,
+    "drained": Node.drain,
+    "revived": Node.revive,
 }
 
 
@@ -353,9 +377,9 @@ def main() -> None:
             "timeout": {"type": "int", "default": 180},
         },
         required_if=[
-            ("state", "started", ("addresses", "user", "password", "ca_file")),
-            ("state", "restarted", ("addresses", "user", "password", "ca_file")),
-            ("state", "gone", ("addresses", "user", "password", "ca_file")),
+            ("state", state, ("addresses", "user", "password", "ca_file"))
+            for state in STATES
+            if state not in {"looked", "reloaded"}
         ],
         supports_check_mode=True,
     )

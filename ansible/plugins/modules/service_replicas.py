@@ -39,8 +39,9 @@ description:
   - C(scaled) starts missing replicas of these services and stops surplus ones. It does not touch other services.
   - C(prepared) runs the one-off containers.
   - C(pulled) pulls the images.
+  - C(ready) changes nothing, and waits until the replicas are ready.
 options:
-  state: {type: str, choices: [retired, running, rolled, scaled, prepared, pulled], required: true}
+  state: {type: str, choices: [retired, running, rolled, scaled, prepared, pulled, ready], required: true}
   services:
     description: Services of this host, each with all its keys and with C(gateway), the gateway of its network.
     type: list
@@ -72,7 +73,7 @@ stale: {description: Services whose replicas run with older files., returned: al
 """
 
 
-STATES = ["retired", "running", "rolled", "scaled", "prepared", "pulled"]
+STATES = ["retired", "running", "rolled", "scaled", "prepared", "pulled", "ready"]
 
 
 class Host:
@@ -123,6 +124,8 @@ class Host:
         elif state == "scaled":
             for service in self._services:
                 self._scale(service)
+        elif state == "ready":
+            self._wait()
         else:
             self._run()
 
@@ -135,6 +138,13 @@ class Host:
         for image in dict.fromkeys(service.image for service in self._services if service.replicas):
             if not self._units.has_image(image) and self._do(f"pulled {image}"):
                 self._units.pull(image)
+
+    def _wait(self) -> None:
+        started = self._units.started()
+        for unit, (service, replica) in self._wanted().items():
+            # The number of the others follows the load, and can have changed since the record was read.
+            if replica == 1 or unit in started:
+                wait_ready(self._units, self._proxy, service, replica, self._ready_seconds)
 
     def _scale(self, service: Service) -> None:
         what = difference(self._units, service)

@@ -25,7 +25,13 @@ description:
   - For each instance, waits until its cluster is healthy. If the instance is a primary, its replica takes over. Then
     the module restarts the instance, and waits until it follows its primary again and the cluster is healthy.
   - Stops at the first instance that does not come back.
+  - C(whole) only waits until each instance is in a healthy cluster. C(drained) also lets the replicas take over.
 options:
+  state:
+    description: The operation.
+    type: str
+    choices: [restarted, whole, drained]
+    default: restarted
   instances:
     description: Instances of this host, each with C(unit), C(address) and C(port).
     type: list
@@ -73,10 +79,18 @@ class Roll:
         self._place: tuple[str, int] = (instance["address"], instance["port"])
         self._login = login
 
-    def run(self) -> None:
+    def whole(self) -> None:
+        """Return when the instance is a primary or follows one, in a healthy cluster."""
+        self._until(self._back, "its cluster is not healthy, or it does not follow its primary")
+
+    def drained(self) -> None:
+        """Return when the instance is a replica."""
+        self._until(self._healthy, "not stopped, because its cluster is not healthy")
+        self._until(self._is_replica, "not stopped, because its replica does not take over")
+
+    def restarted(self) -> None:
         """Restart the instance, and return when it is back."""
-        self._until(self._healthy, "not restarted, because its cluster is not healthy")
-        self._until(self._is_replica, "not restarted, because its replica does not take over")
+        self.drained()
         self._module.run_command(["systemctl", "restart", self._unit], check_rc=True)
         self._until(self._back, "restarted, but did not come back to its cluster")
 
@@ -106,10 +120,14 @@ class Roll:
             return bool(back and self._view(connection).healthy())
 
 
+STATES = {"restarted": Roll.restarted, "whole": Roll.whole, "drained": Roll.drained}
+
+
 def main() -> None:
     """Run the module."""
     module = AnsibleModule(
         argument_spec={
+            "state": {"type": "str", "choices": list(STATES), "default": "restarted"},
             "instances": {"type": "list", "elements": "dict", "required": True, "no_log": True},
             "zones": {"type": "dict", "required": True},
             "user": {"type": "str", "required": True},
@@ -123,10 +141,10 @@ def main() -> None:
     for instance in module.params["instances"]:
         if not module.check_mode:
             try:
-                Roll(module, instance, login).run()
+                STATES[module.params["state"]](Roll(module, instance, login))
             except ValkeyError as error:
                 module.fail_json(msg=f"{instance['unit']}: {error}")
-    module.exit_json(changed=True)
+    module.exit_json(changed=module.params["state"] != "whole")
 
 
 if __name__ == "__main__":

@@ -1,5 +1,6 @@
 ---
 __haproxy_packages: [dehydrated, haproxy, socat]
+__haproxy_socket: /run/haproxy/admin.sock
 __haproxy_certificate: >-
   {{ '/etc/haproxy/site.pem' if haproxy_certificate else topology_pki_dir ~ '/haproxy.pem' }}
 # dehydrated requests public certificates here. HAProxy presents those in `served` to clients that ask for their names,

@@ -1,6 +1,6 @@
 ---
 # With --check, a new host has no service to start yet.
-# Its unit also starts host-figures and host-certificates, which write metrics for it.
+# Its unit also starts host-figures, host-certificates and host-updates, which write metrics for it.
 - name: Start and enable the node exporter
   ansible.builtin.systemd_service:
     name: prometheus-node-exporter

@@ -162,3 +162,23 @@ groups:
             It expires in {{ $value | humanizeDuration }}.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts?var-host={{ $labels.instance }}"
           runbook: docs/runbooks/CertificateNotReloaded.md
+
+      # A weekly maintenance window keeps these two quiet.
+      - alert: HostSecurityUpdatesWait
+        expr: max by (instance, zone) (last_over_time(host_updates_pending{kind="security"}[1h])) > 0
+        for: 8d
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has lacked security updates for eight days (packages: {{ $value }})."
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts?var-host={{ $labels.instance }}"
+          runbook: docs/runbooks/HostUpdatesWait.md
+      - alert: HostRestartWaits
+        expr: max by (instance, zone) (last_over_time(host_restart_needed[1h])) > 0
+        for: 8d
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.instance }} has been running a kernel or programs for eight days that an update has replaced
+            (host_restart_needed is {{ $value }}).
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts?var-host={{ $labels.instance }}"
+          runbook: docs/runbooks/HostUpdatesWait.md

@@ -1,0 +1,116 @@
+#!/usr/bin/python
+"""Move users away from an edge host without breaking a connection, and ask it whether another host can be spared."""
+
+from __future__ import annotations
+
+import contextlib
+import socket
+from typing import Any
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.freehold.platform.plugins.module_utils.draining import (
+    allow_new_connections,
+    clients,
+    no_new_connections,
+    run,
+    statistics,
+    tell,
+    wait_for,
+)
+
+DOCUMENTATION = r"""
+module: edge_traffic
+short_description: Drain an edge host, or let it serve users again
+description:
+  - A connection breaks when the virtual IP moves. So C(drained) first makes HAProxy close each connection after its
+    next response, and waits until the older ones have ended. Then new connections wait for a moment, while the last
+    requests end and keepalived hands the address over. Their clients repeat the first packet, and reach the next host.
+  - Without a virtual IP, C(drained) refuses new connections instead, so that clients try the next DNS record.
+  - C(serving) undoes that, except that it starts no unit.
+  - C(spared) waits until each backend in which C(host) is up has another host that is up, and fails otherwise.
+options:
+  state: {type: str, choices: [drained, serving, spared], required: true}
+  socket: {description: Runtime socket of HAProxy., type: path, required: true}
+  ports: {description: Ports for users., type: list, elements: int}
+  vip: {description: "The virtual IP, if there is one.", type: str}
+  alone: {description: Whether this is the only edge host., type: bool}
+  host: {description: The host to be spared., type: str}
+"""
+
+# HAProxy closes a connection that has been idle for a minute. Those that last longer are streams, or use HTTP/2.
+IDLE_SECONDS = 65
+# A client repeats its first packet after one, three and seven seconds.
+LAST_REQUESTS_SECONDS = 1.5
+MOVE_SECONDS = 15
+SPARE_SECONDS = 60
+
+
+def has_vip(vip: str) -> bool:
+    """Return whether this host has the virtual IP."""
+    return bool(vip and run("ip", "-4", "address", "show", "to", vip).strip())
+
+
+def answers(vip: str, port: int) -> bool:
+    """Return whether another host accepts connections at the virtual IP."""
+    with contextlib.suppress(OSError), socket.create_connection((vip, port), 1):
+        return not has_vip(vip)
+    return False
+
+
+def drain(parameters: dict[str, Any]) -> None:
+    """Let users' connections end, and give the virtual IP up."""
+    ports, vip = parameters["ports"], parameters["vip"]
+    tell(parameters["socket"], "add map virt@edge leaving 1")
+    older = clients(ports)
+    wait_for(lambda: not older & clients(ports), IDLE_SECONDS, pause=0.5)
+    with no_new_connections(ports, "drop" if vip else "reject with tcp reset"):
+        if not wait_for(lambda: not clients(ports), 0.3, pause=0.02):
+            # Only a process that stops tells clients of HTTP/2 to close their connections.
+            run("systemctl", "reload", "haproxy")
+            wait_for(lambda: not clients(ports), LAST_REQUESTS_SECONDS, pause=0.02)
+        run("systemctl", "stop", "keepalived" if vip else "haproxy")
+        if vip and not parameters["alone"] and not wait_for(lambda: answers(vip, ports[0]), MOVE_SECONDS):
+            raise OSError(f"no other edge host took the virtual IP {vip}. Check keepalived on the others.")
+
+
+def needed_by(path: str, host: str) -> list[str]:
+    """Return the backends in which no other host is up than this one."""
+    up: dict[str, list[str]] = {}
+    for row in statistics(path):
+        if row["svname"] not in {"FRONTEND", "BACKEND"} and row["status"].startswith("UP") and row["check_status"]:
+            up.setdefault(row["pxname"], []).append(row["svname"])
+    return [backend for backend, hosts in up.items() if hosts == [host]]
+
+
+def main() -> None:
+    """Run the module."""
+    module = AnsibleModule(
+        argument_spec={
+            "state": {"type": "str", "choices": ["drained", "serving", "spared"], "required": True},
+            "socket": {"type": "path", "required": True},
+            "ports": {"type": "list", "elements": "int"},
+            "vip": {"type": "str", "default": ""},
+            "alone": {"type": "bool", "default": False},
+            "host": {"type": "str"},
+        },
+        required_if=[("state", "drained", ["ports"]), ("state", "spared", ["host"])],
+    )
+    state, path, host = (module.params[name] for name in ("state", "socket", "host"))
+    try:
+        if state == "drained":
+            drain(module.params)
+        elif state == "serving":
+            allow_new_connections()
+            tell(path, "clear map virt@edge")
+        elif not wait_for(lambda: not needed_by(path, host), SPARE_SECONDS, pause=1):
+            module.fail_json(
+                msg=f"{host} is not stopped, because no other host answers for {', '.join(needed_by(path, host))}. "
+                "Run a second replica on another host, or allow downtime."
+            )
+    except OSError as error:
+        module.fail_json(msg=f"edge: {error}")
+    module.exit_json(changed=state != "spared")
+
+
+if __name__ == "__main__":
+    main()

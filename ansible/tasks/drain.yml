@@ -1,0 +1,25 @@
+---
+# Gives all work of this host to the others.
+- name: Drain the edge
+  ansible.builtin.include_role: {name: haproxy, tasks_from: drain}
+  when: "'edge' in group_names"
+
+- name: Drain the services
+  ansible.builtin.include_role: {name: host_proxy, tasks_from: drain}
+  when: __update_has_proxy
+
+- name: Drain PostgreSQL
+  ansible.builtin.include_role: {name: patroni, tasks_from: drain}
+  when: "'postgres' in group_names"
+
+- name: Drain Valkey
+  ansible.builtin.include_role: {name: valkey, tasks_from: drain}
+  when: "'valkey' in group_names"
+
+- name: Drain RabbitMQ
+  ansible.builtin.include_role: {name: rabbitmq, tasks_from: drain}
+  when: "'rabbitmq' in group_names"
+
+- name: Drain the buckets
+  ansible.builtin.include_role: {name: swift, tasks_from: drain}
+  when: inventory_hostname in topology_storage_hosts

@@ -1,0 +1,188 @@
+---
+# Installs pending packages one host at a time, and restarts or reboots each host that needs it. Other hosts take over
+# its work first, and it must be back in all clusters before the next one starts. The run stops at the first failure.
+# Run it again to continue. With --check, it only shows what it would do. Options (docs/how-to/updates.md):
+# - `security=true`: only security updates
+# - `request=restart` or `request=reboot`: do that on every host, even if no update needs it
+# - `install=false`: no packages, only restarts
+# - `until`: start no further host after this time, in seconds since 1970
+# - `downtime=true`: also stop a host whose work no other host can take over
+- name: Find out what waits
+  hosts: all
+  strategy: freehold.platform.freehold
+  force_handlers: true
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  roles:
+    - role: topology
+  tasks:
+    - name: Check the arguments before anything changes
+      freehold.platform.preflight:
+        rules:
+          - that: request | default('') in ['', 'restart', 'reboot']
+            msg: "request must be restart or reboot (it is `{{ request | default('') }}`)."
+          - that: groups['all'] | difference(ansible_play_hosts_all) | length == 0
+            msg: An update must check all hosts. Leave --limit out.
+          - that: downtime | default(false) | bool or ansible_check_mode or __update_single | length == 0
+            msg: >-
+              Users cannot work during this update, because these groups have only one host:
+              {{ __update_single | join(', ') }}. To accept that, allow downtime.
+      run_once: true  # noqa: run-once[task]
+      vars:
+        __update_single: >-
+          {{ groups | dict2items | selectattr('key', 'in', ['edge', 'etcd', 'postgres', 'valkey', 'rabbitmq'])
+             | selectattr('value') | rejectattr('value.1', 'defined') | map(attribute='key') | sort }}
+
+    - name: Compute the variables that all roles share
+      ansible.builtin.include_role:
+        name: topology
+        tasks_from: shared
+        apply: {run_once: true}
+
+    - name: Look for updates
+      freehold.platform.host_update:
+        state: looked
+        request: "{{ request | default('') }}"
+        install: "{{ install | default(true) }}"
+      register: __update_found
+
+    - name: Decide what to do on this host
+      ansible.builtin.set_fact:
+        __update_plan: >-
+          {{ (dict(groups['all'] | zip(groups['all'] | map('extract', hostvars, '__update_found')))
+              | freehold.platform.update_plan(groups['postgres'], security | default(false) | bool)
+             )[inventory_hostname] }}
+        __update_has_proxy: >-
+          {{ group_names | intersect(['app', 'identity', 'registry', 'jaeger', 'loki', 'grafana', 'autoscaler'])
+             | length > 0 }}
+
+    - name: Find the hosts that are not back from an earlier update
+      ansible.builtin.group_by:
+        key: update_unfinished
+      changed_when: false
+      when: __update_plan.unfinished and not ansible_check_mode
+
+    - name: Find the hosts to update
+      ansible.builtin.group_by:
+        key: update_due
+      changed_when: false
+      when: __update_plan.due and not ansible_check_mode
+
+    - name: Show what waits
+      ansible.builtin.debug:
+        msg: "{{ __update_plan }}"
+
+- name: Complete an interrupted update
+  hosts: update_unfinished
+  strategy: freehold.platform.freehold
+  force_handlers: true
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Bring the host back
+      ansible.builtin.import_tasks: tasks/resume.yml
+
+- name: Check all hosts before the first one stops
+  hosts: "{{ 'all' if groups['update_due'] | default([]) else 'update_due' }}"
+  strategy: freehold.platform.freehold
+  force_handlers: true
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  roles:
+    - role: topology
+  tasks:
+    - name: Wait until every cluster is whole
+      ansible.builtin.import_tasks: tasks/whole.yml
+
+    - name: Look for the virtual IP
+      ansible.builtin.command: ip -4 address show to {{ topology_vip }}
+      changed_when: false
+      register: __update_vip
+      when: topology_vip | length > 0 and 'edge' in group_names
+
+    - name: Put the leaders last
+      ansible.builtin.group_by:
+        key: >-
+          update_{{ 'primary' if __patroni_whole.primary | default(false)
+                    else 'vip' if __update_vip.stdout | default('') else 'first' }}
+      changed_when: false
+      when: __update_plan.due
+
+- name: Update one host at a time
+  hosts: [update_first, update_vip, update_primary]
+  strategy: freehold.platform.freehold
+  force_handlers: true
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  serial: 1
+  vars:
+    # The platform's units, in the order in which they stop.
+    __update_units:
+      - [keepalived.service, freehold-autoscaler.service, freehold-replicas.service]
+      - [haproxy.service, haproxy-answers.service, "svc-*@*.service", keycloak.service, grafana.service,
+         oauth2-proxy.service]
+      - [patroni.service, rabbitmq-server.service, freehold-valkey.target, "valkey-server@*.service",
+         docker-registry.service]
+      - [pgbouncer.service, etcd.service, epmd.socket, epmd.service, swift.service, swift-gateway.service,
+         host-proxy.service, jaeger.service, victorialogs.service, "prometheus*.service", host-figures.service,
+         syslog-ng.service]
+  roles:
+    - role: topology
+  tasks:
+    - name: Leave this host for the next run if the time is up
+      ansible.builtin.meta: end_host
+      when: until | default(0) | float > 0 and now().timestamp() > until | float
+
+    - name: Check again that every cluster of this host is whole
+      ansible.builtin.import_tasks: tasks/whole.yml
+
+    - name: Check that no service depends on this host alone
+      ansible.builtin.include_role: {name: haproxy, tasks_from: spare}
+      when: not downtime | default(false) | bool
+
+    - name: Download the packages
+      freehold.platform.host_update:
+        state: prepared
+        packages: "{{ __update_plan.packages }}"
+        units: "{{ __update_units }}"
+
+    - name: Update the host
+      block:
+        - name: Keep alerts about this host from waking somebody
+          ansible.builtin.include_role: {name: alertmanager, tasks_from: silence}
+          vars: {__alertmanager_silence_seconds: 1200}
+
+        - name: Give its work to the other hosts
+          ansible.builtin.import_tasks: tasks/drain.yml
+
+        - name: Stop the platform's services and install the packages
+          freehold.platform.host_update:
+            state: installed
+            packages: "{{ __update_plan.packages }}"
+            units: "{{ __update_units }}"
+          register: __update_installed
+
+        - name: Reboot
+          ansible.builtin.reboot:
+            reboot_timeout: 900
+            # A container has the boot ID of its machine.
+            boot_time_command: cat /proc/sys/kernel/random/boot_id; cut -d ' ' -f 22 /proc/1/stat
+          when: __update_installed.reasons | length > 0
+      rescue:
+        - name: Bring the host back after the failure
+          ansible.builtin.import_tasks: tasks/resume.yml
+
+        - name: Stop the update
+          ansible.builtin.fail:
+            msg: The update of {{ inventory_hostname }} failed, and it is back in service. The next hosts wait.
+
+    - name: Bring the host back
+      ansible.builtin.import_tasks: tasks/resume.yml
+
+    - name: Let alerts end, and allow new ones
+      ansible.builtin.include_role: {name: alertmanager, tasks_from: silence}
+      vars: {__alertmanager_silence_seconds: 90}

@@ -1,0 +1,55 @@
+"""The commands for planned work on a running platform."""
+
+from __future__ import annotations
+
+import rich_click as click
+
+from freehold.command import Command
+from freehold.options import INVENTORY
+from freehold.parameters import Number, Option
+
+PANEL = "Maintain"
+DOWNTIME = Option(
+    ["--allow-downtime", "downtime"],
+    envvar="ALLOW_DOWNTIME",
+    is_flag=True,
+    help="Also stop a host whose work no other host can take over.",
+)
+
+
+@click.command(
+    "update",
+    cls=Command,
+    panel=PANEL,
+    params=[
+        Option(["--check"], envvar="CHECK", is_flag=True, help="Only show what waits."),
+        Option(["--security"], envvar="SECURITY", is_flag=True, help="Install only security updates."),
+        Option(
+            ["--minutes"],
+            envvar="MINUTES",
+            type=Number(0),
+            default=0,
+            example="60",
+            is_usual=False,
+            help="Start no further host after this many minutes.",
+        ),
+        Option(["--restart"], envvar="RESTART", is_flag=True, help="Restart the platform on every host in any case."),
+        Option(["--reboot"], envvar="REBOOT", is_flag=True, help="Reboot every host in any case."),
+        DOWNTIME,
+        INVENTORY,
+    ],
+)
+def _update(
+    *, inventory: str, check: bool, security: bool, minutes: float, restart: bool, reboot: bool, downtime: bool
+) -> None:
+    """Install updates and reboot where needed, one host at a time, while users work.
+
+    It stops at the first failure. Run it again to continue.
+    """
+    from freehold import update
+
+    request = "reboot" if reboot else "restart" if restart else ""
+    update.update(inventory, update.Wishes(security, request, minutes, downtime), check=check)
+
+
+COMMANDS = (_update,)

@@ -1,0 +1,7 @@
+---
+- name: Take requests again, and wait until logins and dashboards are ready
+  freehold.platform.host_traffic:
+    state: serving
+    socket: "{{ __host_proxy_socket }}"
+    awaited: "{{ __host_proxy_host_services | map(attribute='name') }}"
+    timeout: 300
