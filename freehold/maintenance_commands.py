@@ -52,4 +52,24 @@ def _update(
     update.update(inventory, update.Wishes(security, request, minutes, downtime), check=check)
 
 
-COMMANDS = (_update,)
+@click.command(
+    "replace-ca",
+    cls=Command,
+    panel=PANEL,
+    params=[
+        Option(["--pause"], envvar="PAUSE", is_flag=True, help="Stop when both authorities are trusted."),
+        DOWNTIME,
+        INVENTORY,
+    ],
+)
+def _replace_ca(inventory: str, pause: bool, downtime: bool) -> None:
+    """Replace the internal certificate authority and all its certificates, while users work.
+
+    After an interruption, run it again: it continues where it stopped.
+    """
+    from freehold import authority
+
+    authority.replace(inventory, pause=pause, downtime=downtime)
+
+
+COMMANDS = (_update, _replace_ca)

@@ -11,11 +11,14 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from cryptography import x509
+from cryptography.hazmat.primitives import serialization
 
 from tests.support import plugins
 from tests.unit.test_certificates import ROOT, certify, serving
 
 series = plugins.load("module_utils/certificate_series")
+authority = plugins.load("modules/certificate_authority")
 DAY = 86400
 
 
@@ -101,3 +104,24 @@ def test_a_service_that_ignores_the_reload_is_reported(tmp_path: Path) -> None:
         assert f"port {shop.port} still presents" in renew(tmp_path).stderr
         shop.reload()
         assert renew(tmp_path).returncode == 0
+
+
+def test_the_authority_is_replaced_in_steps_that_can_be_repeated(tmp_path: Path) -> None:
+    """After each step, the key belongs to the first certificate."""
+    for name, data in zip(("ca.key", "ca.crt"), authority.make("Freehold CA", 1), strict=True):
+        (tmp_path / name).write_bytes(data)
+
+    def trusted(step: str) -> list[x509.Certificate]:
+        assert [authority.replace(tmp_path, step, "Freehold CA", 10) for _ in range(2)] == [True, False]
+        found = x509.load_pem_x509_certificates((tmp_path / "ca.crt").read_bytes())
+        key = serialization.load_pem_private_key((tmp_path / "ca.key").read_bytes(), password=None)
+        assert key.public_key() == found[0].public_key()
+        return found
+
+    old, new = trusted("trust")
+    assert old.subject != new.subject
+    with pytest.raises(ValueError, match="does not sign yet"):
+        authority.replace(tmp_path, "forget", "Freehold CA", 10)
+    assert trusted("sign") == [new, old]
+    assert trusted("forget") == [new]
+    assert (tmp_path / "ca.key").stat().st_mode & 0o777 == 0o600

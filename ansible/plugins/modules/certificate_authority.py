@@ -1,10 +1,12 @@
 #!/usr/bin/python
-"""Create a certificate authority in a folder on the controller."""
+"""Create or replace a certificate authority in a folder on the controller."""
 
 from __future__ import annotations
 
 import datetime
 import os
+import secrets
+from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
 from cryptography import x509
@@ -18,7 +20,14 @@ short_description: Certificate authority in a folder on the controller
 description:
   - Creates ca.key (mode 0600) and ca.crt if neither exists. An existing authority is never replaced. If only one of the
     files exists, the module fails.
+  - With C(step), it replaces the authority in three steps, and all hosts must load the files after each. C(trust) adds
+    a new authority to ca.crt. C(sign) puts it first, and makes its key ca.key. C(forget) removes the previous one.
+    Each step can be repeated.
 options:
+  step:
+    description: A step of the replacement.
+    type: str
+    choices: [trust, sign, forget]
   directory:
     description: Folder of ca.key and ca.crt. It is created with mode 0700.
     type: path
@@ -74,6 +83,42 @@ def make(common_name: str, days: int) -> tuple[bytes, bytes]:
     return pem, certificate.public_bytes(serialization.Encoding.PEM)
 
 
+def write(path: Path, data: bytes, mode: int) -> None:
+    """Replace a file as a whole."""
+    temporary = path.with_name(f"{path.name}.tmp")
+    temporary.unlink(missing_ok=True)
+    with os.fdopen(os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode), "wb") as file:
+        file.write(data)
+        file.flush()
+        os.fsync(file.fileno())
+    temporary.replace(path)
+
+
+def replace(folder: Path, step: str, common_name: str, days: int) -> bool:
+    """Do a step of the replacement; return whether a file changed."""
+    trusted, key, next_key = folder / "ca.crt", folder / "ca.key", folder / "next.key"
+    before = trusted.read_bytes()
+    found = x509.load_pem_x509_certificates(before)
+    waits = next_key.exists()
+    if step == "trust" and len(found) == 1:
+        # Some clients find the issuer by its name alone.
+        new_key, new = make(f"{common_name[:55]} {secrets.token_hex(4)}", days)
+        write(next_key, new_key, 0o600)
+        found.append(x509.load_pem_x509_certificate(new))
+    elif step == "sign" and waits:
+        public = serialization.load_pem_private_key(next_key.read_bytes(), password=None).public_key()
+        found.sort(key=lambda one: one.public_key() != public)
+    elif step == "forget":
+        if waits:
+            raise ValueError("the new authority does not sign yet, so the previous one must stay")
+        del found[1:]
+    after = b"".join(one.public_bytes(serialization.Encoding.PEM) for one in found)
+    write(trusted, after, 0o644)
+    if step == "sign" and waits:
+        next_key.replace(key)
+    return after != before
+
+
 def main() -> None:
     """Run the module."""
     module = AnsibleModule(
@@ -81,12 +126,19 @@ def main() -> None:
             "directory": {"type": "path", "required": True},
             "common_name": {"type": "str", "required": True},
             "days": {"type": "int", "required": True},
+            "step": {"type": "str", "choices": ["trust", "sign", "forget"]},
         },
         supports_check_mode=True,
     )
     directory = module.params["directory"]
     paths = [os.path.join(directory, name) for name in ("ca.key", "ca.crt")]
     present = [os.path.exists(path) for path in paths]
+    if step := module.params["step"]:
+        try:
+            named = (module.params["common_name"], module.params["days"])
+            module.exit_json(changed=module.check_mode or replace(Path(directory), step, *named))
+        except (OSError, ValueError) as error:
+            module.fail_json(msg=f"{directory}: {error}")
     if all(present):
         module.exit_json(changed=False)
     if any(present):
@@ -100,11 +152,7 @@ def main() -> None:
         os.makedirs(directory, mode=0o700, exist_ok=True)
         halves = make(module.params["common_name"], module.params["days"])
         for path, data, mode in zip(paths, halves, (0o600, 0o644), strict=True):
-            descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode)
-            with os.fdopen(descriptor, "wb") as file:
-                file.write(data)
-                file.flush()
-                os.fsync(file.fileno())
+            write(Path(path), data, mode)
     module.exit_json(changed=True)
 
 
