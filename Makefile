@@ -12,7 +12,7 @@ FREEHOLD := FREEHOLD_MAKE=1 .venv/bin/python -m freehold
 COMMANDS := up prepare secrets validate preflight converge down clean \
   status logs ssh deploy history autoscale orders token bucket cost prices \
   update replace-ca backup backups restore \
-  test test-full bench docs dashboards
+  test test-full bench drill docs dashboards
 TIERS := test-lint test-app test-roles test-system test-vm
 
 .PHONY: help venv requirements $(COMMANDS) $(TIERS)

@@ -52,6 +52,12 @@ def _parts() -> dict[str, str]:
     return {name: part.text for name, part in parts.PARTS.items()}
 
 
+def _drills() -> dict[str, str]:
+    from freehold import drills
+
+    return drills.described()
+
+
 SERVICE_NAME = Text("name", r"[A-Za-z0-9@._-]*", "contain only letters, digits and @ . _ -")
 # The playbook checks the digest itself.
 IMAGE = Text("image", r"[a-z0-9][a-z0-9._/-]*@sha256:\w+", "be REPOSITORY@sha256:DIGEST")
@@ -505,6 +511,25 @@ def _bench(inventory: str, quick: bool) -> int:
     from freehold import testing
 
     return testing.bench(inventory, 60 if quick else 300)
+
+
+@freehold.command(
+    "drill",
+    panel=DEVELOP,
+    works_on="clone",
+    params=[
+        Argument(["name"], envvar="NAME", type=OneOf("drill", _drills), example="update", help="Drill to run."),
+        INVENTORY,
+    ],
+)
+def _drill(inventory: str, name: str) -> int:
+    """Do planned work on a running lab during 100 requests a second, and fail if one of them does.
+
+    The results are in build/drills.json.
+    """
+    from freehold import drills
+
+    return drills.run(inventory, name)
 
 
 @freehold.command(

@@ -85,6 +85,14 @@ PARTS: dict[str, Part] = {
     "backups": Part(
         "restores to a point in time, and places that fail", _in_lab("backups", "tests/system", layout="three")
     ),
+    "drills": Part("deploys, restarts and updates during requests", _in_lab("drills", "tests/drills", layout="three")),
+    "rotation": Part(
+        "certificates that expire, and a new authority, during requests",
+        _in_lab("rotation", "tests/drills", layout="three"),
+    ),
+    "updates": Part(
+        "updates that fail, are interrupted or must not start", _in_lab("updates", "tests/operations", layout="three")
+    ),
     "recovery": Part(
         "a lost platform, rebuilt on empty servers from its recovery sheet", partial(_servers, "recovery")
     ),

@@ -217,7 +217,7 @@ def _run_apart(
 def system(current: Phase) -> Result:
     """Build a lab from nothing, then cut the power of hosts and deploy while orders arrive."""
     # `freehold up` runs tests/smoke itself.
-    wanted = ["tests/lab", "tests/system", "tests/chaos", "tests/operations"]
+    wanted = ["tests/lab", "tests/system", "tests/chaos", "tests/drills", "tests/operations"]
     suites = [path for path in wanted if tracked(f"{path}/test_*")]
     if not suites:
         return Result()

@@ -1,0 +1,64 @@
+"""What all drills share: a load of all kinds of requests, the verdict, and the record in build/drills.json."""
+
+from __future__ import annotations
+
+import json
+import time
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager
+
+import pytest
+
+from tests.support import health, ledger
+from tests.support.orders import Load
+from tests.support.site import ROOT, Site
+
+REPORT = ROOT / "build" / "drills.json"
+SKUS = ("DRILL-1", "DRILL-2", "DRILL-3")
+RATE = 100.0
+CALM_SECONDS = 10
+# The goal. Hosts of a lab share their cores with the one that starts, so a machine may instead take some times as long
+# as it does without the drill. In a short drill, the pause of a switchover alone has more than 1 % of the requests.
+P99_MS, P99_TIMES, LONG_SECONDS = 250, 10, 120
+
+Drill = Callable[[str], AbstractContextManager[None]]
+
+
+@pytest.fixture
+def drill(site: Site, mixed_rate: float) -> Drill:
+    """Return what sends requests while a block works. None may fail, and the platform must be whole afterwards."""
+
+    @contextmanager
+    def under_load(name: str) -> Iterator[None]:
+        health.wait_until_whole(site)
+        ledger.stock_up(site, SKUS)
+        load = Load(site, SKUS, rate=min(RATE, mixed_rate), name=f"drill-{name}", mixed=True)
+        with load.running():
+            time.sleep(CALM_SECONDS)
+            began = time.monotonic()
+            yield
+            seconds = time.monotonic() - began
+            time.sleep(CALM_SECONDS / 2)
+        health.wait_until_whole(site)
+        faults = ledger.check(site, load.accepted).faults
+        calm = sorted(attempt.seconds for attempt in load.attempts if attempt.ended < began)
+        calm_ms = round(calm[int(0.99 * len(calm))] * 1000, 1)
+        facts = {
+            "rate": load.rate,
+            "seconds": round(seconds),
+            "requests": len(load.attempts),
+            "failed": len(load.failed),
+            "faults": faults,
+            "p99_ms": load.quantile_ms(0.99),
+            "calm_p99_ms": calm_ms,
+            "slowest_ms": load.quantile_ms(1),
+        }
+        known = json.loads(REPORT.read_text(encoding="utf-8")) if REPORT.exists() else {}
+        REPORT.write_text(json.dumps(known | {name: facts}, indent=2) + "\n", encoding="utf-8")
+        print(f"drill {name}: {json.dumps(facts)}")
+        assert not load.failed, load.complaint()
+        assert faults == []
+        if seconds > LONG_SECONDS:
+            assert load.quantile_ms(0.99) < max(P99_MS, P99_TIMES * calm_ms)
+
+    return under_load

@@ -1,0 +1,139 @@
+"""Planned work while users send requests. `freehold drill NAME` runs the test `test_NAME`."""
+
+from __future__ import annotations
+
+import json
+import time
+import uuid
+from collections.abc import Mapping
+from pathlib import Path
+
+import pytest
+
+from freehold import up
+from tests.drills.conftest import Drill
+from tests.support import deploys, health, images, logs, packages, watch
+from tests.support.commands import freehold
+from tests.support.site import Site
+
+LONG_SECONDS = 2400
+SCRAPE_SECONDS = 30
+# When the first process started, and when some of the platform's services did.
+BOOTED = "cat /proc/sys/kernel/random/boot_id; cut -d ' ' -f 22 /proc/1/stat"
+STARTED = "systemctl show --property=InvocationID --value prometheus-node-exporter syslog-ng"
+# Packages that must exist on a host of each group, with scripts that would start or restart their service.
+PACKAGES = {
+    "edge": ["haproxy", "keepalived"],
+    "etcd": ["etcd-server"],
+    "postgres": ["pgbouncer", "postgresql-17"],
+    "valkey": ["valkey-server"],
+    "rabbitmq": ["rabbitmq-server"],
+}
+
+
+def changed(before: Mapping[str, object], after: Mapping[str, object]) -> set[str]:
+    """Return the hosts whose answers differ."""
+    return {host for host in before if before[host] != after[host]}
+
+
+def works(site: Site) -> None:
+    """Check that all parts reach each other, also those that no request needs."""
+    health.wait_until_whole(site)
+    token = uuid.uuid4().hex
+    for host in site.addresses:
+        site.ask(host, f"logger {token}")
+    watch.wait_for(lambda: [] if len(logs.lines(site, f'"{token}"')) == len(site.addresses) else ["logs are missing"])
+    # Samples from before would hide a failure.
+    time.sleep(SCRAPE_SECONDS)
+    servers = site.groups["prometheus"]
+    watch.wait_for(lambda: [str(one["metric"]) for server in servers for one in watch.query(site, "up == 0", server)])
+    freehold("status")
+
+
+def test_switchover(site: Site, drill: Drill) -> None:
+    """Another host becomes the PostgreSQL primary."""
+    primary = site.primary()
+    candidate = next(host for host in site.groups["data"] if host != primary)
+    with drill("switchover"):
+        command = f"sudo patronictl -c /etc/freehold/patroni/patroni.yml switchover --candidate {candidate} --force"
+        site.ask(primary, command)
+        health.wait_until_whole(site)
+    assert site.primary() == candidate
+
+
+@pytest.mark.slow("three minutes", "drills")
+def test_deploy(site: Site, drill: Drill, tmp_path: Path) -> None:
+    """All hosts get a new image, and then the previous one."""
+    first = json.loads((site.lab.state / "images.json").read_text(encoding="utf-8"))["orders"]
+    archive, other = site.lab.state / "artifacts" / "orders.tar", tmp_path / "orders.tar"
+    second = f"orders@{images.variant(archive, other, tmp_path.name)}"
+    with drill("deploy"):
+        for image, file in ((second, other), (first, archive)):
+            status, printed = deploys.run("orders-api,orders-worker", image, file)
+            assert status == 0, printed[-4000:]
+
+
+@pytest.mark.slow("six minutes", "drills")
+def test_restart(site: Site, drill: Drill) -> None:
+    """Every part restarts, one host at a time, without a reboot."""
+    booted, started = (site.ask_all(site.addresses, command) for command in (BOOTED, STARTED))
+    with drill("restart"):
+        freehold("update", "--restart", seconds=LONG_SECONDS)
+    assert changed(started, site.ask_all(site.addresses, STARTED)) == set(site.addresses)
+    assert changed(booted, site.ask_all(site.addresses, BOOTED)) == set()
+
+
+@pytest.mark.slow("ten minutes", "drills")
+def test_update(site: Site, drill: Drill) -> None:
+    """Every host gets new packages of its stores and proxies, and reboots."""
+    hosts, names = site.groups["data"], [name for group in PACKAGES.values() for name in group]
+    booted = site.ask_all(site.addresses, BOOTED)
+    before = {host: packages.versions(site, host, names) for host in hosts}
+    with packages.published(site, hosts, names), drill("update"):
+        printed = freehold("update", "--reboot", seconds=LONG_SECONDS)
+    assert printed.splitlines()[-len(site.addresses) :] == [f"{host}: up to date" for host in sorted(site.addresses)]
+    assert changed(booted, site.ask_all(site.addresses, BOOTED)) == set(site.addresses)
+    for host in hosts:
+        assert changed(before[host], packages.versions(site, host, names)) == set(names)
+    works(site)
+
+
+@pytest.mark.slow("ten minutes", "rotation")
+def test_certificates(site: Site, drill: Drill) -> None:
+    """All certificates expire, and the hosts renew them without the controller."""
+    seconds = 240
+    short = {"topology_certificate_days": seconds / 86400, "topology_certificate_renew_days": seconds / 2 / 86400}
+
+    def issue(**variables: float) -> None:
+        recap, _, printed = deploys.converge("--tags", "certificates", "-e", json.dumps(variables))
+        assert recap, printed[-4000:]
+        assert not any(seen.failed or seen.unreachable for seen in recap.values()), printed[-4000:]
+
+    try:
+        issue(**short, topology_certificate_ahead_days=0.1)
+        with drill("certificates"):
+            time.sleep(seconds + 10)
+        # Open connections would hide a client that still presents an expired certificate.
+        # Those between brokers stay, because their loss is a partition.
+        others = "( sport != :22 and sport != :25672 and dport != :25672 and not dst 127.0.0.0/8 )"
+        for host in site.addresses:
+            site.ask(host, f"sudo ss --kill --tcp state established '{others}'")
+        works(site)
+    finally:
+        issue()
+
+
+@pytest.mark.slow("twenty minutes", "rotation")
+def test_replace_ca(site: Site, drill: Drill) -> None:
+    """A new certificate authority replaces the previous one."""
+    previous = site.authority.read_text(encoding="ascii")
+    # The client reads the authorities when it starts. Users get both from `replace-ca --pause`.
+    up.play(site.inventory, "replace_ca", variables={"step": "trust"})
+    with drill("replace-ca"):
+        freehold("replace-ca", seconds=LONG_SECONDS)
+    new = site.authority.read_text(encoding="ascii")
+    assert new.count("BEGIN CERTIFICATE") == 1
+    assert new != previous
+    check = "cd /etc/freehold/pki && cat ca.crt && openssl verify -CAfile ca.crt *.crt >&2"
+    assert site.ask_all(site.addresses, check) == dict.fromkeys(site.addresses, new)
+    works(site)
