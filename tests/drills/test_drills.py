@@ -21,6 +21,7 @@ SCRAPE_SECONDS = 30
 # When the first process started, and when some of the platform's services did.
 BOOTED = "cat /proc/sys/kernel/random/boot_id; cut -d ' ' -f 22 /proc/1/stat"
 STARTED = "systemctl show --property=InvocationID --value prometheus-node-exporter syslog-ng"
+ACTIVE = "systemctl list-units --state=active --type=timer,path,target --plain --no-legend | cut -d ' ' -f 1"
 # Packages that must exist on a host of each group, with scripts that would start or restart their service.
 PACKAGES = {
     "edge": ["haproxy", "keepalived"],
@@ -76,11 +77,12 @@ def test_deploy(site: Site, drill: Drill, tmp_path: Path) -> None:
 @pytest.mark.slow("six minutes", "drills")
 def test_restart(site: Site, drill: Drill) -> None:
     """Every part restarts, one host at a time, without a reboot."""
-    booted, started = (site.ask_all(site.addresses, command) for command in (BOOTED, STARTED))
+    booted, started, active = (site.ask_all(site.addresses, command) for command in (BOOTED, STARTED, ACTIVE))
     with drill("restart"):
         freehold("update", "--restart", seconds=LONG_SECONDS)
     assert changed(started, site.ask_all(site.addresses, STARTED)) == set(site.addresses)
     assert changed(booted, site.ask_all(site.addresses, BOOTED)) == set()
+    assert site.ask_all(site.addresses, ACTIVE) == active
 
 
 @pytest.mark.slow("ten minutes", "drills")

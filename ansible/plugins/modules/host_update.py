@@ -100,6 +100,10 @@ class Host:
         if self._parameters["packages"]:
             self._run("nice", "-n", "19", *self._install, "--download-only")
         running = [self._running(patterns) for patterns in self._parameters["units"]]
+        if units := [unit for stage in running for unit in stage]:
+            # These stop with them, and do not always start with them.
+            tied = self._run("systemctl", "show", "--value", "--property=ConsistsOf,BoundBy,RequiredBy", *units)
+            running.append(self._running(sorted(set(tied.split()) - set(units)), "active"))
         os.makedirs(os.path.dirname(UNFINISHED), exist_ok=True)
         with open(f"{UNFINISHED}.new", "w", encoding="utf-8") as file:
             json.dump(running, file)
