@@ -22,4 +22,7 @@ def test_an_environment_of_an_earlier_commit_finds_the_collection(
     monkeypatch.setattr(environment, "MADE_FROM", tmp_path / "requirements.txt")
     environment.main()
     folders = (packages / "freehold.pth").read_text().splitlines()
-    assert [(Path(folder) / "ansible_collections/freehold/platform").is_dir() for folder in folders] == [False, True]
+    assert [(packages / folder / "ansible_collections/freehold/platform").is_dir() for folder in folders] == [
+        False,
+        True,
+    ]
