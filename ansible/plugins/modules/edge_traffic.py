@@ -3,8 +3,6 @@
 
 from __future__ import annotations
 
-import contextlib
-import socket
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -33,7 +31,6 @@ options:
   socket: {description: Runtime socket of HAProxy., type: path, required: true}
   ports: {description: Ports for users., type: list, elements: int}
   vip: {description: "The virtual IP, if there is one.", type: str}
-  alone: {description: Whether this is the only edge host., type: bool}
   host: {description: The host to be spared., type: str}
 """
 
@@ -41,20 +38,7 @@ options:
 IDLE_SECONDS = 65
 # A client repeats its first packet after one, three and seven seconds.
 LAST_REQUESTS_SECONDS = 1.5
-MOVE_SECONDS = 15
 SPARE_SECONDS = 60
-
-
-def has_vip(vip: str) -> bool:
-    """Return whether this host has the virtual IP."""
-    return bool(vip and run("ip", "-4", "address", "show", "to", vip).strip())
-
-
-def answers(vip: str, port: int) -> bool:
-    """Return whether another host accepts connections at the virtual IP."""
-    with contextlib.suppress(OSError), socket.create_connection((vip, port), 1):
-        return not has_vip(vip)
-    return False
 
 
 def drain(parameters: dict[str, Any]) -> None:
@@ -69,8 +53,6 @@ def drain(parameters: dict[str, Any]) -> None:
             run("systemctl", "reload", "haproxy")
             wait_for(lambda: not clients(ports), LAST_REQUESTS_SECONDS, pause=0.02)
         run("systemctl", "stop", "keepalived" if vip else "haproxy")
-        if vip and not parameters["alone"] and not wait_for(lambda: answers(vip, ports[0]), MOVE_SECONDS):
-            raise OSError(f"no other edge host took the virtual IP {vip}. Check keepalived on the others.")
 
 
 def needed_by(path: str, host: str) -> list[str]:
@@ -90,7 +72,6 @@ def main() -> None:
             "socket": {"type": "path", "required": True},
             "ports": {"type": "list", "elements": "int"},
             "vip": {"type": "str", "default": ""},
-            "alone": {"type": "bool", "default": False},
             "host": {"type": "str"},
         },
         required_if=[("state", "drained", ["ports"]), ("state", "spared", ["host"])],
