@@ -29,6 +29,8 @@ description:
     One percent is expected.
   - Both limits are the expected number plus three standard deviations of the binomial distribution. So a few requests
     more or less do not decide.
+  - One short pause of a host hits all requests that are under way. So unless users got errors, a failed comparison is
+    repeated, and the host must fail three in a row.
 options:
   state: {type: str, choices: [tried, ended], required: true}
   services: {description: Names of services., type: list, elements: str, default: []}
@@ -59,10 +61,12 @@ FEWEST_TIMES = 100
 SHARE = 0.01  # allowed: this much above the others' error rate, and this share of slow answers
 SLOWER = (1.5, 50)  # slow: this many times the others' 99th percentile, plus this many milliseconds
 DEVIATIONS = 3
+COMPARISONS = 3
 
 ANSWERS = ("hrsp_1xx", "hrsp_2xx", "hrsp_3xx", "hrsp_4xx", "hrsp_5xx")
-# HAProxy's counters of a server: 5xx, no connection, no answer, and retried attempts.
-FAILURES = ("hrsp_5xx", "econ", "eresp", "wretr")
+# HAProxy's counters of a server. Users get an error for 5xx, no connection and no answer, but not for retried attempts.
+ERRORS = ("hrsp_5xx", "econ", "eresp")
+FAILURES = (*ERRORS, "wretr")
 
 
 class RefusedError(Exception):
@@ -72,9 +76,10 @@ class RefusedError(Exception):
 class Figures:
     """Requests, failures and response times of one host, or of all others."""
 
-    def __init__(self, requests: int = 0, failed: int = 0) -> None:
+    def __init__(self, requests: int = 0, failed: int = 0, errors: int = 0) -> None:
         self.requests = requests
         self.failed = failed
+        self.errors = errors  # the failures that users saw
         self.times: list[int] = []  # sorted
 
     @property
@@ -170,6 +175,7 @@ class Edge:
             figures = found[row["svname"] != host]
             count = {name: int(row.get(name) or 0) for name in (*ANSWERS, *FAILURES)}
             figures.failed += sum(count[name] for name in FAILURES)
+            figures.errors += sum(count[name] for name in ERRORS)
             figures.requests += sum(count[name] for name in {*ANSWERS, *FAILURES})
         return found
 
@@ -192,18 +198,15 @@ class Edge:
         return found
 
 
-def tried(edge: Edge, params: dict[str, Any]) -> dict[str, Any]:
-    """Give the host its share, and return the result of the comparison."""
-    services, host = params["services"], params["host"]
-    for service in services:
-        edge.give(service, host, params["percent"])
+def compared(edge: Edge, services: list[str], host: str, seconds: int) -> tuple[list[Figures], str]:
+    """Watch the host and the others for some seconds. Return their results, and why the host did worse."""
     began, before = time.time(), edge.counted(services, host)
-    until = time.monotonic() + params["seconds"]
+    until = time.monotonic() + seconds
 
     def seen() -> list[Figures]:
         now = edge.counted(services, host)
         return [
-            Figures(after.requests - then.requests, after.failed - then.failed)
+            Figures(after.requests - then.requests, after.failed - then.failed, after.errors - then.errors)
             for then, after in zip(before, now, strict=True)
         ]
 
@@ -212,11 +215,23 @@ def tried(edge: Edge, params: dict[str, Any]) -> dict[str, Any]:
         time.sleep(min(POLL_SECONDS, left))
         figures = seen()
     reason = failing(*figures)
-    if not reason and params["seconds"]:
+    if not reason and seconds:
         time.sleep(LOGGED_SECONDS)
         for found, times in zip(figures, edge.times(services, host, began), strict=True):
             found.times = sorted(times)
         reason = slow(*figures)
+    return figures, reason
+
+
+def tried(edge: Edge, params: dict[str, Any]) -> dict[str, Any]:
+    """Give the host its share, and return the result of the last comparison."""
+    services, host = params["services"], params["host"]
+    for service in services:
+        edge.give(service, host, params["percent"])
+    for _ in range(COMPARISONS):
+        figures, reason = compared(edge, services, host, params["seconds"])
+        if not reason or failing(*(Figures(one.requests, one.errors) for one in figures)):
+            break
     if reason:
         for service in services:
             edge.give(service, host, 0)
