@@ -71,7 +71,7 @@ def test_deploy(site: Site, drill: Drill, tmp_path: Path) -> None:
     with drill("deploy"):
         for image, file in ((second, other), (first, archive)):
             status, printed = deploys.run("orders-api,orders-worker", image, file)
-            assert status == 0, printed[-4000:]
+            assert status == 0, deploys.complaint(printed)
 
 
 @pytest.mark.slow("six minutes", "drills")
@@ -108,8 +108,8 @@ def test_certificates(site: Site, drill: Drill) -> None:
 
     def issue(**variables: float) -> None:
         recap, _, printed = deploys.converge("--tags", "certificates", "-e", json.dumps(variables))
-        assert recap, printed[-4000:]
-        assert not any(seen.failed or seen.unreachable for seen in recap.values()), printed[-4000:]
+        assert recap, deploys.complaint(printed)
+        assert not any(seen.failed or seen.unreachable for seen in recap.values()), deploys.complaint(printed)
 
     try:
         issue(**short, topology_certificate_ahead_days=0.1)

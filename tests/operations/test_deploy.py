@@ -43,7 +43,7 @@ http.server.ThreadingHTTPServer(("", 8000), Handler).serve_forever()
 def deploy(image: str, archive: Path, **variables: object) -> None:
     """Run ansible/deploy.yml; raises AssertionError with its last words."""
     status, printed = deploys.run(SERVICES, image, archive, **variables)
-    assert status == 0, printed[-4000:]
+    assert status == 0, deploys.complaint(printed)
 
 
 def trial(rate: float) -> dict[str, object]:
@@ -101,7 +101,7 @@ def test_a_replica_that_was_away_while_a_deploy_came_comes_with_its_image(site: 
 
     def scale(replicas: int) -> None:
         status, printed = deploys.scale(service="orders-api", replicas=replicas)
-        assert status == 0, printed[-4000:]
+        assert status == 0, deploys.complaint(printed)
 
     scale(3)
     scale(2)
@@ -136,8 +136,8 @@ def test_an_image_that_fails_requests_goes_back_by_itself(site: Site, tmp_path: 
 
     load.during(events)
     ((status, printed),) = said
-    assert status != 0, printed[-4000:]
-    assert "requests failed, on the others" in printed, printed[-4000:]
+    assert status != 0, deploys.complaint(printed)
+    assert "requests failed, on the others" in printed, deploys.complaint(printed)
     assert running(site) == before
     # A fifth of the requests for the two seconds until the edge looks, which it then gives the host no more.
     assert {attempt.status for attempt in load.failed} <= {500}

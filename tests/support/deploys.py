@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import subprocess
 import time
 from pathlib import Path
@@ -39,6 +40,12 @@ def converge(*arguments: str) -> tuple[dict[str, HostRecap], float, str]:
     found = (playbooks.RECAP.match(line) for line in printed.stdout.splitlines())
     recap = {match[1]: HostRecap(*(int(number) for number in match.groups()[1:])) for match in found if match}
     return recap, time.monotonic() - start, printed.stdout + printed.stderr
+
+
+def complaint(printed: str) -> str:
+    """Return why a playbook failed, and then its last words. Summaries show only the beginning of a message."""
+    failures = [found[0] for found in re.finditer(r"^(?:fatal|failed): .*(?:\n .*)*", printed, re.MULTILINE)]
+    return "\n".join([*failures[-1:], printed[-4000:]])
 
 
 def _play(name: str, arguments: tuple[str, ...]) -> subprocess.CompletedProcess[str]:

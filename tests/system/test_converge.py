@@ -8,7 +8,7 @@ import math
 import pytest
 
 from freehold.lab import layouts
-from tests.support.deploys import converge
+from tests.support.deploys import complaint, converge
 from tests.support.site import ROOT, Site, grafana_given
 
 # Times as long as the first run on the same machine, which also founds all clusters.
@@ -45,7 +45,7 @@ def test_a_second_run_changes_nothing(site: Site, arguments: tuple[str, ...]) ->
     """Nothing fails, nothing changes, and it takes neither long nor many tasks."""
     hosts = {site.groups[tier][0] for tier in TIERS} if ONE_OF_EACH_TIER in arguments else set(site.addresses)
     recap, seconds, printed = converge(*(",".join(hosts) if word == ONE_OF_EACH_TIER else word for word in arguments))
-    tail = printed[-4000:]
+    tail = complaint(printed)
     assert set(recap) >= hosts, tail
     bad = {host: seen for host, seen in recap.items() if seen.changed or seen.failed or seen.unreachable}
     assert not bad, tail
