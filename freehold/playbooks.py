@@ -6,7 +6,6 @@ import json
 import locale
 import os
 import re
-import shlex
 import subprocess
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -14,7 +13,7 @@ from typing import Any
 
 import yaml
 
-from freehold import paths, state_folders
+from freehold import paths, ssh_command, state_folders
 from freehold.errors import UserError
 from freehold.progress import CommandError, Phase
 
@@ -187,32 +186,10 @@ def answers(inventory: str, hosts: str, name: str, *arguments: str) -> dict[str,
     return _answers(inventory, hosts, ["ansible-playbook", *arguments, playbook(name)])
 
 
-# What Ansible's variables for SSH become, in the order of its own command: ssh takes the first value of an option. Of
-# two names the first counts.
-SSH_OPTIONS = {
-    "Port={}": ("ansible_ssh_port", "ansible_port"),
-    'IdentityFile="{}"': ("ansible_ssh_private_key_file", "ansible_private_key_file"),
-    "User={}": ("ansible_ssh_user", "ansible_user"),
-}
-SSH_ADDRESS = ("ansible_ssh_host", "ansible_host")
-SSH_ARGUMENTS = ("ansible_ssh_args", "ansible_ssh_common_args", "ansible_ssh_extra_args")
-
-
 def log_ins(inventory: str, hosts: str) -> dict[str, list[str]]:
     """Return for each host the command that logs in to it, as Ansible does; the last word is the address."""
-    names = [name for names in (*SSH_OPTIONS.values(), SSH_ADDRESS, SSH_ARGUMENTS) for name in names]
-    commands = {}
-    for host, found in sorted(variables(inventory, hosts, *names).items()):
-        first, common, extra = (shlex.split(found[name]) for name in SSH_ARGUMENTS)
-        options = [
-            word
-            for text, (older, name) in SSH_OPTIONS.items()
-            if (value := found[older] or found[name])
-            for word in ("-o", text.format(value))
-        ]
-        address = found[SSH_ADDRESS[0]] or found[SSH_ADDRESS[1]] or host
-        commands[host] = ["ssh", *first, *options, *common, *extra, address]
-    return commands
+    found = variables(inventory, hosts, *ssh_command.VARIABLES)
+    return {host: ssh_command.of(host, found[host]) for host in sorted(found)}
 
 
 def _answers(inventory: str, hosts: str, command: list[str]) -> dict[str, dict[str, Any]]:
