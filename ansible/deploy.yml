@@ -12,6 +12,9 @@
 # With `-e canary=true` the first host tries the image before the others. The edges send it a small share of the
 # requests, then larger ones (haproxy_canary_percents, haproxy_canary_seconds). If it fails more requests than the other
 # hosts, or is slower, it returns to the previous image and the deploy ends (docs/reference/services.md).
+- name: Wait for other operators
+  import_playbook: turn.yml
+
 - name: Check the arguments
   hosts: all
   strategy: freehold.platform.freehold

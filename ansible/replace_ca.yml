@@ -1,5 +1,8 @@
 ---
 # Does one `step` of `freehold replace-ca` on the controller: trust, sign or forget. It runs site.yml after each.
+- name: Wait for other operators
+  import_playbook: turn.yml
+
 - name: Replace the certificate authority
   hosts: all[0]
   strategy: freehold.platform.freehold

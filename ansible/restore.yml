@@ -1,6 +1,9 @@
 ---
 # Replaces all databases with those of an earlier time. `freehold restore --in-place` runs this with `to` (seconds since
 # 1970), `place` (empty for any) and `confirm` (the name of the environment). After an interruption, run it again.
+- name: Wait for other operators
+  import_playbook: turn.yml
+
 - name: Restore PostgreSQL
   hosts: postgres
   strategy: freehold.platform.freehold

@@ -76,6 +76,9 @@
               (`scaling.min` and `scaling.max`). It is `{{ replicas | default('') }}`: -e replicas=NUMBER.
       run_once: true  # noqa: run-once[task]
 
+- name: Wait for other operators
+  import_playbook: turn.yml
+
 - name: Scale what the arguments name
   import_playbook: "scale_{{ 'app_hosts' if app_hosts is defined
                     else 'postgres_replicas' if postgres_replicas is defined

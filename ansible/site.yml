@@ -3,6 +3,9 @@
 # with --check to see what would change. A second run changes nothing. Requests are served all the time: quorum services
 # that need a restart restart one host at a time, each back in its cluster before the next.
 # `freehold recover` sets `recover`, so that empty hosts get their data from the second place of the backups.
+- name: Wait for other operators
+  import_playbook: turn.yml
+
 - name: Prepare every host
   hosts: all
   strategy: freehold.platform.freehold

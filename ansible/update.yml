@@ -7,6 +7,9 @@
 # - `install=false`: no packages, only restarts
 # - `until`: start no further host after this time, in seconds since 1970
 # - `downtime=true`: also stop a host whose work no other host can take over
+- name: Wait for other operators
+  import_playbook: turn.yml
+
 - name: Find out what waits
   hosts: all
   strategy: freehold.platform.freehold

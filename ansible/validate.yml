@@ -13,7 +13,8 @@
     __validate_plays: "{{ lookup('ansible.builtin.file', playbook_dir ~ '/site.yml') | from_yaml }}"
     __validate_roles: >-
       {%- set roles = [] -%}
-      {%- for play in __validate_plays if [play.hosts] | flatten | intersect(group_names + ['all']) -%}
+      {%- for play in __validate_plays | selectattr('hosts', 'defined')
+            if [play.hosts] | flatten | intersect(group_names + ['all']) -%}
       {%- set _ = roles.extend(play.roles | default([]) | map(attribute='role')) -%}
       {%- endfor -%}
       {{ roles | unique }}

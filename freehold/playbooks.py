@@ -20,6 +20,8 @@ from freehold.progress import CommandError, Phase
 TASK = re.compile(r"^(?:TASK|RUNNING HANDLER) \[(.*)\] \**$")
 FAILURE = re.compile(r"^(?:fatal|failed): \[([^]]+?)(?: -> [^]]+)?\].*=> ?(.*)$")
 RECAP = re.compile(r"^(\S+) +: ok=(\d+) +changed=(\d+) +unreachable=(\d+) +failed=(\d+) +skipped=(\d+)")
+# Lines about other playbooks and operators.
+NOTICES = ("Waiting for ", "Updated from the hosts")
 # The output that these patterns expect, whatever the user's environment asks for.
 PLAIN_OUTPUT = {
     "ANSIBLE_FORCE_COLOR": "0",
@@ -77,6 +79,8 @@ class _Output:
             self.hosts[recap[1]] = HostRecap(*(int(number) for number in recap.groups()[1:]))
         elif self._host:
             self._block.append(line)
+        elif line.startswith(NOTICES):
+            self.phase.announce(line.strip())
 
     def _end_of_failure(self) -> None:
         result = yaml.safe_load("\n".join(self._block)) or {}

@@ -156,6 +156,8 @@ def write_inventory(folder: Path, lab: Lab, port: int) -> Path:
     }
     (inventory / "host_vars").mkdir()
     (inventory / "host_vars" / f"{HOST}.yml").write_text(yaml.safe_dump(own))
+    # A playbook tries to lock the hosts of etcd, which do not exist here.
+    (inventory / "group_vars/etcd.yml").write_text(yaml.safe_dump({"ansible_host": "127.0.0.1", "ansible_port": 1}))
     return inventory
 
 

@@ -24,6 +24,7 @@ description:
   - Before its first play, a playbook that changes hosts takes the lock C(locks/playbook) in the inventory's state
     folder. It keeps the lock until its process ends. Another playbook on the same controller waits, then reads the
     inventory again.
+  - The action C(turn) locks the hosts against other controllers.
   - Nothing is locked with C(--check), or if the inventory has no state folder.
   - If no ansible.cfg enables this callback, the strategy C(freehold.platform.freehold) takes the lock. Then a second
     playbook fails instead of waiting.
@@ -38,6 +39,7 @@ CHANGING = {
     "restore.yml",
     "scale.yml",
     "site.yml",
+    "turn.yml",
     "update.yml",
 }
 
@@ -69,7 +71,8 @@ class CallbackModule(CallbackBase):
         variables = manager.get_vars(play=play, host=hosts[0]) if hosts else {}
         if "topology_state_dir" in variables:
             folder = Templar(play.get_loader(), variables).template(variables["topology_state_dir"])
-            if self._open(Path(str(folder)) / "locks" / "playbook", name, wait=wait):
+            started = Path(context.CLIARGS["args"][0]).name
+            if self._open(Path(str(folder)) / "locks" / "playbook", started, wait=wait):
                 # The other playbook may have added or removed hosts.
                 manager._inventory.refresh_inventory()
 

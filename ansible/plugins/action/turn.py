@@ -1,0 +1,121 @@
+"""Wait until no other controller changes the hosts, and take over what it left in the shared state."""
+
+from __future__ import annotations
+
+import getpass
+import json
+import multiprocessing
+import os
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+from dataclasses import asdict
+from pathlib import Path
+from typing import Any
+
+from ansible.errors import AnsibleActionFail
+from ansible.utils.display import Display
+
+from ansible import constants, context
+from ansible.plugins.action import ActionBase
+
+sys.path.insert(0, PACKAGES := str(Path(__file__).resolve().parents[3]))
+from freehold import ssh_command
+from freehold.turn import Order
+
+DOCUMENTATION = r"""
+module: turn
+short_description: Wait until no other controller changes the hosts
+description:
+  - Takes a lock on C(hosts) over SSH, which a process on the controller keeps until the playbook ends. Hosts that do
+    not answer are left out.
+  - Updates the certificate authority and the record of added hosts in C(folder) from the hosts' encrypted copy, and
+    gives the hosts each later change. Read the inventory again afterwards.
+  - Fails if the hosts trust only authorities that C(folder) lacks.
+options:
+  hosts: {description: Hosts that keep the lock and the copy., type: list, elements: str, required: true}
+  folder: {description: The state folder., type: path, required: true}
+  passphrase: {description: "Passphrase of the copy. If it is empty, there is no copy.", type: str, default: ""}
+  ca_file: {description: File with the authorities that a host trusts., type: str, required: true}
+  new_authority: {description: Whether to continue without the hosts' authority., type: bool, default: false}
+"""
+
+
+class ActionModule(ActionBase):
+    """Starts freehold/turn.py, and returns when it has the lock."""
+
+    _requires_connection = False
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        """Return `taken`, the files that came from the hosts."""
+        result: dict[str, Any] = super().run(tmp, task_vars)
+        _, arguments = self.validate_argument_spec(
+            {
+                "hosts": {"type": "list", "elements": "str", "required": True},
+                "folder": {"type": "path", "required": True},
+                "passphrase": {"type": "str", "default": "", "no_log": True},
+                "ca_file": {"type": "str", "required": True},
+                "new_authority": {"type": "bool", "default": False},
+            }
+        )
+        playbook = multiprocessing.parent_process()
+        process = playbook.pid if playbook and playbook.pid else os.getpid()
+        name, since = Path(context.CLIARGS["args"][0]).name, time.strftime("%H:%M:%S UTC", time.gmtime())
+        order = Order(
+            log_ins={host: self._log_in(host, (task_vars or {})["hostvars"][host]) for host in arguments["hosts"]},
+            holder=f"{name} of {getpass.getuser()} on {socket.gethostname()} (process {process}, started at {since})",
+            playbook=process,
+            folder=os.path.normpath(arguments["folder"]),
+            passphrase=arguments["passphrase"],
+            ca_file=arguments["ca_file"],
+            new_authority=arguments["new_authority"],
+        )
+        taken = _start(order)
+        if taken:
+            Display().display(f"Updated from the hosts: {', '.join(taken)}", color="yellow")
+        return result | {"changed": False, "taken": taken}
+
+    def _log_in(self, host: str, variables: Any) -> list[str]:  # noqa: ANN401
+        """Return the command that logs in to a host, with Ansible's own options where the inventory has none."""
+        given = context.CLIARGS
+        found = {
+            "ansible_user": given.get("remote_user") or constants.DEFAULT_REMOTE_USER,
+            "ansible_port": constants.DEFAULT_REMOTE_PORT,
+            "ansible_private_key_file": given.get("private_key_file"),
+            "ansible_ssh_args": self._connection.get_option("ssh_args") if self._has("ssh_args") else "",
+            "ansible_ssh_common_args": given.get("ssh_common_args"),
+            "ansible_ssh_extra_args": given.get("ssh_extra_args"),
+        } | {name: variables[name] for name in ssh_command.VARIABLES if name in variables}
+        return ssh_command.of(host, {name: str(found.get(name) or "") for name in ssh_command.VARIABLES})
+
+    def _has(self, option: str) -> bool:
+        return bool(self._connection and self._connection.has_option(option))
+
+
+def _start(order: Order) -> list[str]:
+    """Start the program, show what it says, and return the files that it took."""
+    # Not a pipe: the program outlives this process.
+    with tempfile.TemporaryFile("w+") as errors:
+        program = subprocess.Popen(
+            [sys.executable, "-m", "freehold.turn"],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=errors,
+            text=True,
+            env={**os.environ, "PYTHONPATH": PACKAGES, "PYTHONSAFEPATH": "1"},
+            start_new_session=True,
+        )
+        assert program.stdin is not None
+        assert program.stdout is not None
+        with program.stdin:
+            json.dump(asdict(order), program.stdin)
+        for answer in map(json.loads, program.stdout):
+            if "error" in answer:
+                raise AnsibleActionFail(answer["error"])
+            if "taken" in answer:
+                return list(answer["taken"])
+            Display().display(answer["say"], color="yellow")
+        errors.seek(0)
+        raise AnsibleActionFail(f"Could not lock the hosts: {errors.read().strip()}")

@@ -1,0 +1,23 @@
+---
+# For the playbooks that change hosts: waits until no other controller does, and takes over what that one left.
+# `new_authority=true` continues although the hosts' certificate authority is lost (docs/how-to/second-operator.md).
+- name: Wait for other operators
+  hosts: all
+  strategy: freehold.platform.freehold
+  force_handlers: true
+  gather_facts: false
+  any_errors_fatal: true
+  tags: [always]
+  tasks:
+    - name: Lock the hosts and update the state folder
+      freehold.platform.turn:
+        hosts: "{{ groups['etcd'] | default([]) | sort }}"
+        folder: "{{ topology_state_dir }}"
+        passphrase: "{{ backup_passphrase | default('') }}"
+        ca_file: "{{ topology_ca_file | default(topology_pki_dir | default('/etc/freehold/pki') ~ '/ca.crt') }}"
+        new_authority: "{{ new_authority | default(false) }}"
+      when: not ansible_check_mode and topology_state_dir | default('') | length > 0
+      run_once: true  # noqa: run-once[task]
+
+    - name: Reload the inventory with the hosts that others added
+      ansible.builtin.meta: refresh_inventory
