@@ -45,3 +45,8 @@
       ansible.builtin.include_role:
         name: keycloak
         tasks_from: roll.yml
+
+    - name: Give Keycloak the secrets and clients of the inventory
+      ansible.builtin.include_role:
+        name: keycloak
+        tasks_from: realm.yml

@@ -164,12 +164,29 @@ def _prepare(inventory: str) -> None:
     up.prepare(inventory)
 
 
-@freehold.command("secrets", panel=START, params=[INVENTORY])
-def _secrets(inventory: str) -> None:
+@freehold.command(
+    "secrets",
+    panel=START,
+    params=[
+        Argument(
+            ["action"],
+            envvar="ACTION",
+            type=OneOf("action", lambda: ["rotate"]),
+            default="",
+            example="rotate",
+            is_usual=False,
+            help="`rotate` replaces the passwords and keys while users work. Run it again after an interruption.",
+        ),
+        INVENTORY,
+    ],
+)
+def _secrets(inventory: str, action: str) -> None:
     """Add missing secrets. For an inventory with a vault, print new ones for you to add."""
-    from freehold import secrets
+    from freehold import rotation, secrets
 
-    if file := secrets.file(inventory):
+    if action:
+        rotation.rotate(inventory)
+    elif file := secrets.file(inventory):
         made = secrets.generate(file)
         notes.print(f"{paths.short(file)}: {', '.join(made) + ' added' if made else 'complete'}", markup=False)
     else:

@@ -90,6 +90,7 @@ PARTS: dict[str, Part] = {
         "certificates that expire, and a new authority, during requests",
         _in_lab("rotation", "tests/drills", layout="three"),
     ),
+    "secrets": Part("new passwords and keys during requests", _in_lab("secrets", "tests/drills", layout="three")),
     "updates": Part(
         "updates that fail, are interrupted or must not start", _in_lab("updates", "tests/operations", layout="three")
     ),

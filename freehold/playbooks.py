@@ -7,6 +7,7 @@ import locale
 import os
 import re
 import subprocess
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -169,12 +170,16 @@ def answer_of_server(host: str, user: str, name: str, *arguments: str) -> dict[s
     return _answers_of(f"{host},", "all", ["ansible-playbook", "-u", user, *arguments, playbook(name)])[host]
 
 
-def variables(inventory: str, hosts: str, *names: str) -> dict[str, dict[str, Any]]:
+def variables(
+    inventory: str, hosts: str, *names: str, given: Mapping[str, object] | None = None
+) -> dict[str, dict[str, Any]]:
     """Return variables of hosts as a play would see them; one that is not defined is an empty text.
+
+    `given` overrides variables of the inventory. It must have no secret, because other users can see a command line.
 
     Raises InventoryError if the inventory cannot be read, has no such host, or has a variable that cannot be evaluated.
     """
-    asked = json.dumps({"asked_hosts": hosts, "asked_names": names})
+    asked = json.dumps({**(given or {}), "asked_hosts": hosts, "asked_names": names})
     answers = _answers(inventory, hosts, ["ansible-playbook", "-e", asked, playbook("variables")])
     for host, answer in answers.items():
         if answer.get("failed"):

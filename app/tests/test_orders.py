@@ -129,7 +129,8 @@ def test_after_a_rotation_of_the_key_it_is_still_the_same_order(
     rotated.mkdir()
     for secret in platform.secrets.iterdir():
         (rotated / secret.name).write_text(secret.read_text())
-    (rotated / "orders_hmac_key").rename(rotated / "orders_hmac_key_previous")
+    first = (rotated / "orders_hmac_key").read_text()
+    (rotated / "orders_hmac_key_previous").write_text(f"the key between the first and the newest\n{first}\n")
     (rotated / "orders_hmac_key").write_text("another key of the tests, long enough as well")
     new = Api(platform, 8106, ORDERS_SECRETS_DIR=str(rotated))
     try:

@@ -202,6 +202,18 @@ def test_the_cookie_is_for_this_host_alone_and_no_script_and_the_store_does_not_
     assert not any(visitor.session in content for content in contents)
 
 
+def test_people_log_in_while_the_provider_has_the_other_secret(platform: Platform, visitor: Visitor) -> None:
+    """The first attempt, with the wrong secret, must not use up the code."""
+    file, other = (platform.secrets / f"orders_oidc_client_secret{end}" for end in ("", "_other"))
+    file.rename(other)
+    try:
+        file.write_text("not yet known to the provider")
+        visitor.log_in("anna")
+    finally:
+        other.replace(file)
+    assert visitor.status() == 200
+
+
 def test_each_log_in_has_an_identifier_of_its_own_and_ends_the_one_before(visitor: Visitor) -> None:
     planted = visitor.cookies["__Host-session"] = "A" * 43
     visitor.log_in("anna")

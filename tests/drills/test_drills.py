@@ -10,9 +10,10 @@ from pathlib import Path
 
 import pytest
 
-from freehold import up
-from tests.drills.conftest import Drill
-from tests.support import deploys, health, images, logs, packages, watch
+from freehold import rotation, up
+from freehold.vault import Vault
+from tests.drills.conftest import SKUS, Drill
+from tests.support import deploys, health, images, logins, logs, packages, people, watch
 from tests.support.commands import freehold
 from tests.support.site import Site
 
@@ -138,4 +139,38 @@ def test_replace_ca(site: Site, drill: Drill) -> None:
     assert new != previous
     check = "cd /etc/freehold/pki && cat ca.crt && openssl verify -CAfile ca.crt *.crt >&2"
     assert site.ask_all(site.addresses, check) == dict.fromkeys(site.addresses, new)
+    works(site)
+
+
+@pytest.mark.slow("twenty minutes", "secrets")
+def test_secrets(site: Site, drill: Drill) -> None:
+    """All passwords and keys are replaced, while people log in."""
+    old = Vault(site.inventory).values
+    address = {"lines": ["1 Main Street"], "postal_code": "12345", "city": "Springfield", "country": "US"}
+    profile, user = {"name": "Ada Byron", "address": address}, people.new_user()
+    assert set(logins.accepted(site, old)) == set(logins.CHECKS)
+    with people.browser(site) as browser, drill("secrets"):
+        assert people.sign_up(browser, user)
+        own = {"Origin": site.url, "If-None-Match": "*", "Idempotency-Key": uuid.uuid4().hex}
+        browser.put("/v1/me/profile", json=profile, headers=own).raise_for_status()
+        placed = browser.post("/v1/orders", json={"lines": [{"sku": SKUS[0], "quantity": 1}]}, headers=own)
+        with people.logging_in(site, user) as answers:
+            freehold("secrets", "rotate", seconds=LONG_SECONDS)
+        # The session, the encrypted name and the order's ID are from before.
+        assert browser.get("/v1/me/profile").json()["name"] == profile["name"]
+        browser.get(placed.headers["location"]).raise_for_status()
+    assert answers
+    assert all(answers), answers
+    new = Vault(site.inventory).values
+    assert {name for name in (*rotation.WAYS, *rotation.KEPT) if old[name] != new[name]} == set(rotation.WAYS)
+    assert rotation.VARIABLE not in new
+    assert logins.accepted(site, old) == []
+    assert set(logins.accepted(site, new)) == set(logins.CHECKS)
+    # Only the keys of stored data stay on the hosts.
+    gone = [old[name] for name in rotation.WAYS if name not in ("orders_field_key", "orders_hmac_key")]
+    search = "sudo grep -rlFf - /etc /var/lib/rabbitmq/.erlang.cookie || test $? = 1"
+    left = site.ask_all(site.addresses, search, "\n".join([*gone, "orders_rotation", "patroni_rotation"]))
+    assert left == dict.fromkeys(site.addresses, "")
+    # Standbys use the new password only when they connect again.
+    site.ask(site.primary(), "sudo -u postgres psql", "SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
     works(site)

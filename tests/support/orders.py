@@ -23,7 +23,9 @@ from pathlib import Path
 from typing import Any
 
 import aiohttp
+import yaml
 
+from freehold import secrets
 from freehold.token import TokenError, trust
 from freehold.token import request as request_token
 from tests.support.site import MACHINE, HostError, Site
@@ -39,6 +41,7 @@ OPEN_SECONDS = 1.5
 # What is read of orders is settled by then.
 SETTLED_SECONDS = 5
 SECRET_VARIABLE = "FREEHOLD_MACHINE_SECRET"  # noqa: S105  (its name)
+FILE_VARIABLE = "FREEHOLD_SECRETS_FILE"
 
 
 @dataclass
@@ -146,7 +149,11 @@ async def send(asked: argparse.Namespace) -> list[Attempt]:
 
 
 def log_in(asked: argparse.Namespace) -> str:
-    """Return an access token of the machine whose secret the environment has."""
+    """Return an access token of the machine. The environment has its secret, or the lab's file, which may change."""
+    if file := os.environ.get(FILE_VARIABLE):
+        secret = yaml.safe_load(Path(file).read_text(encoding="utf-8"))[f"keycloak_{MACHINE}_secret"]
+        with suppress(TokenError):
+            return request_token(asked.issuer, asked.authority, MACHINE, secret)
     return request_token(asked.issuer, asked.authority, MACHINE, os.environ[SECRET_VARIABLE])
 
 
@@ -198,7 +205,8 @@ class Load:
                 *skus,
             ),
         ]
-        self._environment = {**os.environ, SECRET_VARIABLE: site.machine_secret()}
+        file = str(secrets.file(site.inventory) or "")
+        self._environment = {**os.environ, SECRET_VARIABLE: site.machine_secret(), FILE_VARIABLE: file}
         self._most_seconds = most_seconds
 
     def during(self, work: Callable[[], None]) -> None:

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import html
 import re
+import threading
 import uuid
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 
 import httpx
@@ -15,6 +17,7 @@ from freehold.token import trust
 from tests.support.site import Site
 
 PASSWORD = "correct horse battery staple"  # noqa: S105  (of users that tests make)
+LOG_IN_SECONDS = 5
 
 
 @contextmanager
@@ -39,6 +42,26 @@ def sign_up(client: httpx.Client, user: str) -> str:
 def log_in(client: httpx.Client, user: str) -> str:
     """Log a user in and return whose session the browser has then; empty: none."""
     return _enter(client, user, _log_in_page)
+
+
+@contextmanager
+def logging_in(site: Site, user: str) -> Iterator[list[str]]:
+    """Log a user in with a new browser every few seconds. The list has each session's user, empty if it failed."""
+    answers: list[str] = []
+    ended = threading.Event()
+
+    def repeat() -> None:
+        while not ended.wait(LOG_IN_SECONDS):
+            with browser(site) as client:
+                answers.append(log_in(client, user))
+
+    with ThreadPoolExecutor(1) as pool:
+        repeating = pool.submit(repeat)
+        try:
+            yield answers
+        finally:
+            ended.set()
+        repeating.result()
 
 
 def make_operator(site: Site, user: str) -> None:

@@ -11,6 +11,7 @@ HOME = "/etc/freehold/services"
 # 1NNN000000; the last one can read secrets. Each container has a single range: with two, Podman would copy the image to
 # change its owners.
 SECRETS_GROUP = "1{number:03d}065536"
+SPARE_FOLDER = "secrets-rotation"
 
 
 def service_files(
@@ -19,12 +20,18 @@ def service_files(
     pre_deploy_images: dict[str, str],
     secrets: dict[str, str],
     authority: str,
+    *,
+    step: str = "",
 ) -> dict[str, list[Any]]:
-    """Return `files`, `directories` and `purge` for config_files.
+    """Return `files`, `directories`, `purge` and `absent` for config_files.
 
     `images` and `pre_deploy_images` have the image of each service, `secrets` the value of each secret, both by name.
-    `authority` is the certificate of the CA in PEM.
+    `authority` is the certificate of the CA in PEM. `step` is that of a rotation of secrets.
     """
+    # Replicas read their passwords for each connection, but their user's name only once. So while the name changes,
+    # new replicas get another folder than those that still run.
+    used = SPARE_FOLDER if step == "accept" else "secrets"
+    absent = [] if step in ("accept", "switch") else [f"{HOME}/{one['name']}/{SPARE_FOLDER}" for one in services]
     files: list[dict[str, Any]] = []
     directories: list[dict[str, Any]] = [{"path": QUADLETS}, {"path": HOME}]
     purge = [QUADLETS]
@@ -41,7 +48,7 @@ def service_files(
                 "mode": "0640",
             },
         ]
-        kinds = {"secrets": (f"{unit}@.container", images, service["secrets"])}
+        kinds = {used: (f"{unit}@.container", images, service["secrets"])}
         if service["pre_deploy"]:
             names = service["secrets"] + service["pre_deploy_secrets"]
             kinds["pre-deploy"] = (f"{unit}-pre-deploy.container", pre_deploy_images, names)
@@ -51,7 +58,7 @@ def service_files(
                 "image": refs[service["name"]],
                 "folder": f"{home}/{folder}",
                 "number": f"1{service['number']:03d}",
-                "one_off": folder != "secrets",
+                "one_off": folder != used,
             }
             purge.append(f"{home}/{folder}")
             directories.append({"path": f"{home}/{folder}", "group": group, "mode": "0750"})
@@ -73,7 +80,7 @@ def service_files(
             {"link": f"svc-{service['name']}@.container", "dest": f"{unit}@{replica}.container"}
             for replica in range(1, service["least"] + 1)
         ]
-    return {"files": files, "directories": directories, "purge": purge}
+    return {"files": files, "directories": directories, "purge": purge, "absent": absent}
 
 
 def service_memory(services: list[dict[str, Any]]) -> int:

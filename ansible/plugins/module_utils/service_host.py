@@ -107,7 +107,7 @@ class Service:
             f"{QUADLETS}/svc-{self.name}.network",
             f"{QUADLETS}/svc-{self.name}@.container",
             f"{HOME}/{self.name}/settings.env",
-            *glob.glob(f"{HOME}/{self.name}/secrets/*"),
+            *glob.glob(f"{HOME}/{self.name}/secrets*/*"),
         ]
         return max((os.stat(path).st_mtime for path in files if os.path.exists(path)), default=0)
 

@@ -11,7 +11,7 @@ import os
 import ssl
 import time
 from collections.abc import Callable
-from contextlib import closing
+from contextlib import closing, suppress
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -47,6 +47,10 @@ options:
   may_found: {description: Whether no member at all has data., type: bool, default: false}
   token: {description: Token of a new cluster., type: str}
   root_password: {type: str}
+  other_root_passwords:
+    description: If root still has one of these, it gets C(root_password) together with C(users).
+    type: list
+    elements: str
   users:
     description: >-
       Users, each with C(name), C(password), C(prefix) and C(access). All other users are removed. If the list is empty,
@@ -230,6 +234,9 @@ class Member:
         return cluster
 
     def _root(self, member: str) -> bool:
+        for password in self._params["other_root_passwords"]:
+            with suppress(ApiError):
+                return self._gateway.authenticate(member, "root", password)
         try:
             return self._gateway.authenticate(member, "root", self._params["root_password"])
         except ApiError as error:
@@ -246,6 +253,7 @@ class Member:
 
     def _users(self) -> None:
         """Create, change and remove users and roles, and enable authentication."""
+        self._change_root_password()
         enabled = self._root(self._name)
         users = set(self._gateway.post(self._name, "/v3/auth/user/list").get("users", []))
         roles = set(self._gateway.post(self._name, "/v3/auth/role/list").get("roles", []))
@@ -255,11 +263,18 @@ class Member:
         wanted = {user["name"] for user in self._params["users"]} | {"root"}
         for name in sorted(users - wanted):
             self._call(f"removed the user {name}", "/v3/auth/user/delete", {"name": name})
+            if name in roles:
+                self._call(f"removed the role {name}", "/v3/auth/role/delete", {"role": name})
         if not enabled:
             if "root" not in roles:
                 self._call("created the role root", "/v3/auth/role/add", {"name": "root"})
             self._user("root", self._params["root_password"], "root", known="root" in users, enabled=False)
             self._call("enabled authentication", "/v3/auth/enable", {})
+
+    def _change_root_password(self) -> None:
+        password = self._params["root_password"]
+        if self._params["other_root_passwords"] and self._root(self._name) and not self._takes("root", password):
+            self._call("set the password of root", "/v3/auth/user/changepw", {"name": "root", "password": password})
 
     def _role(self, name: str, prefix: str, access: str, *, known: bool) -> None:
         start = prefix.encode()
@@ -367,6 +382,7 @@ def main() -> None:
             "may_found": {"type": "bool", "default": False},
             "token": {"type": "str", "no_log": False},
             "root_password": {"type": "str", "no_log": True},
+            "other_root_passwords": {"type": "list", "elements": "str", "default": [], "no_log": True},
             "users": {
                 "type": "list",
                 "elements": "dict",

@@ -6,6 +6,7 @@ from __future__ import annotations
 import json
 import time
 from collections.abc import Callable
+from contextlib import suppress
 from http import HTTPStatus
 from typing import Any
 from urllib.error import HTTPError, URLError
@@ -45,6 +46,10 @@ options:
     type: list
     elements: dict
     required: true
+  previous_secrets:
+    description: If the admin client still has one of these, it gets C(secret).
+    type: list
+    elements: str
   client_secrets: {description: "Secret of each client, by its C(clientId).", type: dict, required: true}
   timeout: {description: How long to wait until Keycloak is ready, in seconds., type: int, default: 300}
 """
@@ -206,6 +211,12 @@ class Realm:
             has = {role["name"] for role in self._get(path)}
             self._assign(f"the client {name}", path, has, set(roles))
 
+    def secret(self, name: str, secret: str) -> None:
+        """Change only the secret of a client."""
+        (known,) = self._get(f"/clients?clientId={quote(name)}")
+        path = f"{self._path}/clients/{known['id']}"
+        self._change(f"changed the secret of the client {name}", "PUT", path, {**known, "secret": secret})
+
     def _scopes(self, name: str, known: Json, wanted: Json) -> None:
         # Keycloak ignores scopes in an update of a client. Each must be added or removed by a request of its own.
         identifiers = {scope["name"]: scope["id"] for scope in self._get("/client-scopes")}
@@ -215,6 +226,21 @@ class Realm:
                 for scope in sorted(names):
                     path = f"{self._path}/clients/{known['id']}/{kind}-client-scopes/{identifiers[scope]}"
                     self._change(f"changed the scopes of the client {name}", method, path, {})
+
+
+def log_in(asked: Json) -> tuple[Keycloak, bool]:
+    """Return a client of the API, and whether it had to use a previous secret.
+
+    Raises:
+        KeycloakError: no secret is accepted.
+    """
+    try:
+        return Keycloak(asked["url"], asked["admin"], asked["secret"]), False
+    except KeycloakError:
+        for secret in asked["previous_secrets"]:
+            with suppress(KeycloakError):
+                return Keycloak(asked["url"], asked["admin"], secret), True
+        raise
 
 
 def wait_until_ready(url: str, seconds: int) -> None:
@@ -243,7 +269,10 @@ def run(module: AnsibleModule, fail: Callable[..., None]) -> None:
     asked = module.params
     try:
         wait_until_ready(asked["ready_url"], asked["timeout"])
-        keycloak = Keycloak(asked["url"], asked["admin"], asked["secret"])
+        keycloak, is_outdated = log_in(asked)
+        master = Realm(keycloak, "master", dry=module.check_mode)
+        if is_outdated:
+            master.secret(asked["admin"], asked["secret"])
         realm = Realm(keycloak, asked["realm"]["realm"], dry=module.check_mode)
         if realm.settings(asked["realm"]):
             realm.roles(asked["roles"], asked["sign_up_roles"])
@@ -253,7 +282,7 @@ def run(module: AnsibleModule, fail: Callable[..., None]) -> None:
     except (KeycloakError, URLError, OSError) as error:
         fail(msg=str(error))
     else:
-        module.exit_json(changed=bool(realm.done), done=realm.done)
+        module.exit_json(changed=bool(master.done + realm.done), done=master.done + realm.done)
 
 
 def main() -> None:
@@ -264,6 +293,7 @@ def main() -> None:
             "ready_url": {"type": "str", "required": True},
             "admin": {"type": "str", "required": True},
             "secret": {"type": "str", "required": True, "no_log": True},
+            "previous_secrets": {"type": "list", "elements": "str", "default": [], "no_log": True},
             "realm": {"type": "dict", "required": True},
             "roles": {"type": "list", "elements": "dict", "required": True},
             "sign_up_roles": {"type": "list", "elements": "str", "required": True},

@@ -67,7 +67,12 @@ options:
   may_found: {description: Whether this host may create a new cluster., type: bool, default: false}
   initdb: {description: Options of initdb, as in Patroni's own configuration., type: list, elements: raw}
   dynamic: {description: Patroni's dynamic configuration. What is not in it is removed., type: dict}
-  users: {description: "Roles with a login: C(name), C(password).", type: list, elements: dict}
+  users:
+    description: >-
+      Roles with a login, each with C(name) and C(password). A role C(NAME_rotation) works as the role C(NAME), and is
+      removed when it is no longer listed.
+    type: list
+    elements: dict
   databases: {description: "Databases: C(name), C(owner), C(users).", type: list, elements: dict}
   pooler: {description: Role of the pooler., type: str}
   monitor: {description: Role that may read all metrics but no data., type: str}
@@ -80,6 +85,7 @@ primary: {description: Whether this member is the primary., type: bool, returned
 """
 
 SOCKET = "/var/run/postgresql"
+SPARE = "_rotation"
 # Patroni reloads in its next loop, and waits a second for PostgreSQL.
 RELOAD_SECONDS = 10
 # Keys of the dynamic configuration that operators set with patronictl.
@@ -441,6 +447,7 @@ class Databases:
             known = dict(cursor.fetchall())
             for user in self._module.params["users"]:
                 self._user(cursor, user["name"], user["password"], known)
+            self._spares(cursor, known)
             self._replication(cursor)
             if pooler not in known:
                 self._change(cursor, f"created the role {pooler}", f'CREATE ROLE "{pooler}" LOGIN')
@@ -475,6 +482,22 @@ class Databases:
         verb = "ALTER" if name in known else "CREATE"
         word = f"set the password of {name}" if name in known else f"created the role {name}"
         self._change(cursor, word, f"{verb} ROLE \"{name}\" LOGIN PASSWORD '{verifier}'")
+
+    def _spares(self, cursor: Any, known: dict[str, str | None]) -> None:  # noqa: ANN401
+        """Let spare users work as their users, so that they own nothing. Remove those that are no longer needed."""
+        names = [user["name"] for user in self._module.params["users"]]
+        query = "SELECT rolname FROM pg_roles WHERE 'role=' || left(rolname, %s) = ANY(rolconfig)"
+        cursor.execute(query, (-len(SPARE),))
+        working = {name for (name,) in cursor.fetchall()}
+        for name in names:
+            spare = f"{name}{SPARE}"
+            if spare in names and spare not in working:
+                grant, work = f'GRANT "{name}" TO "{spare}"', f'ALTER ROLE "{spare}" SET role = "{name}"'
+                self._change(cursor, f"let {spare} work as {name}", grant, work)
+            elif spare in known and spare in working and spare not in names:
+                # PgBouncer keeps idle connections.
+                end = f"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '{spare}'"  # noqa: S608
+                self._change(cursor, f"removed the role {spare}", end, f'DROP ROLE "{spare}"')
 
     def _replication(self, cursor: Any) -> None:  # noqa: ANN401
         """Grant what Patroni grants once, when it creates the cluster. It may have been stopped before it got there."""

@@ -61,6 +61,9 @@ options:
   user:
     description: User who can see all queues and nodes.
     type: str
+  cookie:
+    description: With C(looked), the Erlang cookie that a running node must have. All nodes must get it in the same run.
+    type: str
   password:
     description: Password of the user.
     type: str
@@ -102,6 +105,7 @@ actions:
 UNIT = "rabbitmq-server"
 HOME = "/var/lib/rabbitmq"
 SPREAD = "freehold-rabbitmq-spread"
+COOKIE = f"{HOME}/.erlang.cookie"
 CONTROL = "/usr/sbin/rabbitmqctl"
 QUEUES = "/usr/lib/rabbitmq/bin/rabbitmq-queues"
 STREAMS = "/usr/lib/rabbitmq/bin/rabbitmq-streams"
@@ -124,12 +128,30 @@ class Node:
         self.actions: list[str] = []
 
     def look(self) -> None:
-        """Delete the package's cookie if no node has used it yet."""
-        cookie = f"{HOME}/.erlang.cookie"
-        if not self.data and not self.running and os.path.exists(cookie):
+        """Delete the package's cookie if no node has used it yet, and give a running node a changed one."""
+        if not os.path.exists(COOKIE):
+            return
+        if not self.data and not self.running:
             self.actions.append("deleted the package's Erlang cookie")
             if not self._module.check_mode:
-                os.unlink(cookie)
+                os.unlink(COOKIE)
+        elif self.running and (wanted := self._parameters["cookie"]):
+            with open(COOKIE, encoding="ascii") as file:
+                if file.read().rstrip("\r\n") == wanted:
+                    return
+            self.actions.append("changed the Erlang cookie")
+            if not self._module.check_mode:
+                self._set_cookie(wanted)
+
+    def _set_cookie(self, cookie: str) -> None:
+        """Change the cookie without a restart. Only new connections need it, so the cluster stays together."""
+        new = f"{COOKIE}.new"
+        with open(os.open(new, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o400), "w", encoding="ascii") as file:
+            file.write(cookie)
+        shutil.chown(new, "rabbitmq", "rabbitmq")
+        # The node itself replaces the file, so that the two agree if this module is interrupted.
+        change = f'{{ok, New}} = file:read_file("{new}"), erlang:set_cookie(binary_to_atom(New))'
+        self._run(CONTROL, "eval", f'{change}, ok = file:rename("{new}", "{COOKIE}").')
 
     def start(self) -> None:
         """Start the node, which creates or joins its cluster, and enable it on boot."""
@@ -373,6 +395,7 @@ def main() -> None:
             "port": {"type": "int", "default": 15671},
             "user": {"type": "str"},
             "password": {"type": "str", "no_log": True},
+            "cookie": {"type": "str", "no_log": True},
             "ca_file": {"type": "path"},
             "timeout": {"type": "int", "default": 180},
         },

@@ -167,16 +167,24 @@ class Settings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             raise SettingsError(f"The secret {name} in {path} is empty.")
         return value
 
+    def secrets(self, name: str) -> list[str]:
+        """Return the lines of an optional secret.
+
+        Raises:
+            SettingsError: the file is unreadable or empty.
+        """
+        if not Path(self.secrets_dir, name).exists():
+            return []
+        return list(filter(None, map(str.strip, self.secret(name).splitlines())))
+
     def hmac_keys(self) -> tuple[bytes, ...]:
-        """Return the keys of order IDs: the current one, then the previous one if it exists.
+        """Return the keys of order IDs: the current one, then the previous ones.
 
         Raises:
             SettingsError: a key is missing or too short.
         """
-        names = ["orders_hmac_key"]
-        if Path(self.secrets_dir, "orders_hmac_key_previous").exists():
-            names.append("orders_hmac_key_previous")
-        return tuple(_key(name, self.secret(name)) for name in names)
+        name, previous = "orders_hmac_key", "orders_hmac_key_previous"
+        return _key(name, self.secret(name)), *(_key(previous, line) for line in self.secrets(previous))
 
     def field_keys(self) -> tuple[bytes, ...]:
         """Return the keys for personal data: the one that encrypts first, then those that only decrypt.
@@ -185,9 +193,7 @@ class Settings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             SettingsError: a key is missing, too short, or listed twice.
         """
         keys = [_key("orders_field_key", self.secret("orders_field_key"))]
-        if Path(self.secrets_dir, OTHER_FIELD_KEYS).exists():
-            lines = filter(None, map(str.strip, self.secret(OTHER_FIELD_KEYS).splitlines()))
-            keys += [_key(OTHER_FIELD_KEYS, line) for line in lines]
+        keys += [_key(OTHER_FIELD_KEYS, line) for line in self.secrets(OTHER_FIELD_KEYS)]
         if len({*keys}) < len(keys):
             raise SettingsError(f"The secrets orders_field_key and {OTHER_FIELD_KEYS} contain the same key twice.")
         return tuple(keys)

@@ -22,7 +22,7 @@ __autoscaler_settings:
     endpoints: >-
       {{ groups['etcd'] | default([]) | sort | map('extract', topology_addresses)
          | map('regex_replace', '$', ':' ~ topology_ports.etcd_client) }}
-    user: autoscaler
+    user: "{{ 'autoscaler' | freehold.platform.login_name(__autoscaler_password, topology_rotation) }}"
     password: "{{ __autoscaler_password }}"
     ca_file: "{{ topology_ca_file }}"
     certificate: "{{ topology_pki_dir }}/autoscaler.crt"

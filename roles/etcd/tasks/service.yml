@@ -8,4 +8,7 @@
     token: "{{ etcd_cluster_name }}"
     join_file: "{{ __etcd_join_file }}"
     root_password: "{{ etcd_root_password }}"
-    users: "{{ etcd_users if inventory_hostname == ansible_play_hosts | sort | first else [] }}"
+    other_root_passwords: "{{ (etcd_root_password | freehold.platform.valid_passwords(topology_rotation))[1:] }}"
+    users: >-
+      {{ etcd_users | freehold.platform.with_spares(topology_rotation)
+         if inventory_hostname == ansible_play_hosts | sort | first else [] }}

@@ -36,6 +36,7 @@ keycloak_browsers:
 keycloak_realm_settings: {}
 
 keycloak_admin_secret: ""
+keycloak_admin_secrets_previous: []
 keycloak_database_password: ""
 keycloak_smoke_secret: ""
 orders_oidc_client_secret: ""

@@ -159,6 +159,13 @@ argument_specs:
         type: str
         no_log: true
         default: ''
+      keycloak_admin_secrets_previous:
+        description: >-
+          Earlier values of C(keycloak_admin_secret), for the vault. If Keycloak has one of them, as after a restore of
+          its database, it gets the current one.
+        type: list
+        elements: str
+        default: []
       keycloak_database_password:
         description: Password of the database role C(keycloak).
         type: str

@@ -6,6 +6,7 @@
     ready_url: "{{ __keycloak_ready }}"
     admin: "{{ __keycloak_admin }}"
     secret: "{{ keycloak_admin_secret }}"
+    previous_secrets: "{{ keycloak_admin_secrets_previous }}"
     realm: "{{ __keycloak_realm }}"
     roles: "{{ keycloak_roles }}"
     sign_up_roles: "{{ keycloak_sign_up_roles }}"

@@ -21,8 +21,9 @@
     initdb: "{{ __patroni_initdb }}"
     dynamic: "{{ __patroni_dynamic }}"
     users: >-
-      {{ patroni_users + [{'name': __patroni_replication_user, 'password': patroni_replication_password},
-                          {'name': __patroni_rewind_user, 'password': patroni_rewind_password}] }}
+      {{ patroni_users | freehold.platform.with_spares(topology_rotation)
+         + [{'name': __patroni_replication_user, 'password': patroni_replication_password},
+            {'name': __patroni_rewind_user, 'password': patroni_rewind_password}] }}
     databases: "{{ patroni_databases }}"
     pooler: "{{ __patroni_pooler_user }}"
     monitor: "{{ __patroni_monitor_user }}"

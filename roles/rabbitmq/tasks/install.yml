@@ -9,8 +9,9 @@
   freehold.platform.packages:
     names: "{{ __rabbitmq_packages }}"
 
-- name: Check whether this broker has data; if not, delete the Erlang cookie of the package
+- name: Check whether this broker has data, and replace an outdated Erlang cookie
   freehold.platform.rabbitmq_node:
     state: looked
     name: "{{ __rabbitmq_name }}"
+    cookie: "{{ rabbitmq_erlang_cookie }}"
   register: __rabbitmq_before

@@ -23,7 +23,7 @@
     ca_file: "{{ __rabbitmq_management.ca_file }}"
     vhosts: "{{ rabbitmq_vhosts }}"
     users: "{{ __rabbitmq_users }}"
-    absent_users: [guest]
+    absent_users: "{{ ['guest'] + __rabbitmq_users | freehold.platform.unused_spares }}"
     policies: "{{ __rabbitmq_policies }}"
     exchanges: "{{ rabbitmq_exchanges }}"
     queues: "{{ __rabbitmq_queues }}"

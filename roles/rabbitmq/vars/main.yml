@@ -122,7 +122,7 @@ __rabbitmq_users: >-
        'permissions': __rabbitmq_admin_permissions},
       {'name': 'monitor', 'password': rabbitmq_monitor_password, 'tags': ['monitoring'],
        'permissions': __rabbitmq_monitor_permissions}]
-     + rabbitmq_users }}
+     + rabbitmq_users | freehold.platform.with_spares(topology_rotation) }}
 __rabbitmq_policies: >-
   {{ [{'apply-to': 'quorum_queues', 'priority': 0}] | product(rabbitmq_policies) | map('combine') | list }}
 

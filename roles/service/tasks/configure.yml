@@ -22,3 +22,4 @@
   ansible.builtin.import_tasks: files.yml
   vars:
     __service_purge: "{{ __service_tree.purge }}"
+    __service_absent: "{{ __service_tree.absent }}"

@@ -4,5 +4,6 @@
     files: "{{ __service_tree.files + __service_keeper_files }}"
     directories: "{{ __service_tree.directories }}"
     purge: "{{ __service_purge }}"
+    absent: "{{ __service_absent }}"
   register: __service_written
   notify: Restart freehold-replicas

@@ -29,7 +29,7 @@ __service_record:
   endpoints: >-
     {{ groups['etcd'] | default([]) | sort | map('extract', topology_addresses)
        | map('regex_replace', '$', ':' ~ topology_ports.etcd_client) }}
-  user: deploy
+  user: "{{ 'deploy' | freehold.platform.login_name(__service_etcd_password, topology_rotation) }}"
   password: "{{ __service_etcd_password }}"
   ca_file: "{{ topology_ca_file }}"
   certificate: "{{ topology_pki_dir }}/service.crt"
@@ -46,9 +46,11 @@ __service_fetched: >-
 __service_tree: >-
   {{ __service_here | freehold.platform.service_files(__service_images, __service_pre_deploy_images,
      dict(__service_secret_names | zip(__service_secret_values)),
-     lookup('ansible.builtin.file', __service_authority, rstrip=false) if __service_authority is file else '') }}
+     lookup('ansible.builtin.file', __service_authority, rstrip=false) if __service_authority is file else '',
+     step=topology_rotation.step | default('')) }}
 # Only site.yml removes files, after it has stopped the containers that use them.
 __service_purge: []
+__service_absent: []
 
 __service_numbers: "{{ services | map(attribute='number') }}"
 __service_names: "{{ services | map(attribute='name') }}"
@@ -178,6 +180,7 @@ __service_rules:
 __service_keeper_dir: /usr/local/lib/freehold/replicas
 __service_keeper_config: /etc/freehold/replicas.json
 __service_keeper_password: "{{ etcd_replicas_password | default('') }}"
+__service_keeper_user: "{{ 'replicas' | freehold.platform.login_name(__service_keeper_password, topology_rotation) }}"
 __service_keeper:
   host: "{{ inventory_hostname }}"
   zone: "{{ zone }}"
@@ -185,7 +188,7 @@ __service_keeper:
   port: "{{ topology_ports.replicas }}"
   socket: "{{ __service_platform.socket }}"
   ready_seconds: "{{ service_ready_seconds }}"
-  record: "{{ __service_record | combine({'user': 'replicas', 'password': __service_keeper_password}) }}"
+  record: "{{ __service_record | combine({'user': __service_keeper_user, 'password': __service_keeper_password}) }}"
   services: "{{ __service_here | freehold.platform.keeper_services(groups, topology_service_network_prefix) }}"
 __service_keeper_files:
   - {copy: replicas.py, dest: "{{ __service_keeper_dir }}/replicas.py", mode: "0755"}

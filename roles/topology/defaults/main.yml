@@ -260,6 +260,9 @@ topology_stores:
 topology_service_network_prefix: 10.89
 topology_service_bridge_prefix: svc-
 
+# `freehold secrets rotate` keeps its step and the old and new secrets here, in the vault.
+topology_rotation: {}
+
 # First image of each service, REPOSITORY@sha256:..., by the name of the repository. In the lab, they were just built.
 # ansible/deploy.yml records later images in etcd.
 topology_service_images: {}
@@ -272,7 +275,9 @@ topology_services: >-
   {{ [{'archive': '', 'hosts': 'app', 'replicas': 1, 'port': 0, 'health': '', 'metrics': '',
        'drain_seconds': 10, 'memory_mb': 256, 'cpus': 1.0, 'settings': {}, 'secrets': [], 'egress': [],
        'command': [], 'pre_deploy': [], 'pre_deploy_secrets': [], 'routes': [], 'scaling': {}}]
-     | product(services) | map('combine') | map('freehold.platform.settings_as_written') }}
+     | product(services) | map('combine') | map('freehold.platform.settings_as_written')
+     | map('freehold.platform.with_other_keys', [orders_field_keys_other | default(''),
+           orders_hmac_key_previous | default(''), orders_oidc_client_secret_other | default('')]) }}
 # Minimum number of replicas of each part of the sample shop, from 2 to 4: one on each app host.
 topology_orders_replicas: >-
   {{ ([2, groups['app'] | default([]) | difference(groups['fleet_added'] | default([])) | length, 4]
@@ -375,7 +380,8 @@ topology_orders_settings:
     {{ topology_orders_database_url | replace('PORT', topology_ports.postgres_read_only | string) }}
   ORDERS_RABBITMQ_NODES: "{{ topology_orders_rabbitmq_nodes | join(',') }}"
   ORDERS_RABBITMQ_VHOST: orders
-  ORDERS_RABBITMQ_USER: orders
+  ORDERS_RABBITMQ_USER: >-
+    {{ 'orders' | freehold.platform.login_name(orders_rabbitmq_password | default(''), topology_rotation) }}
   ORDERS_VALKEY_CACHE_NODES: >-
     {{ topology_orders_valkey_nodes | map('regex_replace', '$', ':7100') | join(',') }}
   ORDERS_VALKEY_USER: orders
@@ -397,7 +403,8 @@ topology_orders_identity:
   ORDERS_VALKEY_SESSION_NODES: >-
     {{ topology_orders_valkey_nodes | map('regex_replace', '$', ':7000') | join(',') }}
 topology_orders_database_url: >-
-  postgresql://orders@postgres.{{
+  postgresql://{{ 'orders' | freehold.platform.login_name(orders_database_password | default(''),
+  topology_rotation) }}@postgres.{{
   topology_domain }}:PORT/orders?hostaddr={gateway}&sslmode=verify-full&sslrootcert=/run/secrets/ca.crt
 topology_orders_rabbitmq_nodes: >-
   {{ groups['rabbitmq'] | default([]) | sort | map('extract', topology_addresses)

@@ -689,6 +689,12 @@ argument_specs:
         description: First part of the names of the services' network bridges. The number of the service follows.
         type: str
         default: svc-
+      topology_rotation:
+        description: >-
+          Step of C(freehold secrets rotate), with the old and new secrets. The command keeps it in the vault until it
+          is done. Do not set it yourself.
+        type: dict
+        default: {}
       topology_service_images:
         description: >-
           First image of each service, REPOSITORY@sha256:DIGEST, by the name of the repository. In the lab, they were
@@ -779,7 +785,9 @@ argument_specs:
           {{ [{'archive': '', 'hosts': 'app', 'replicas': 1, 'port': 0, 'health': '', 'metrics': '',
                'drain_seconds': 10, 'memory_mb': 256, 'cpus': 1.0, 'settings': {}, 'secrets': [], 'egress': [],
                'command': [], 'pre_deploy': [], 'pre_deploy_secrets': [], 'routes': [], 'scaling': {}}]
-             | product(services) | map('combine') | map('freehold.platform.settings_as_written') }}
+             | product(services) | map('combine') | map('freehold.platform.settings_as_written')
+             | map('freehold.platform.with_other_keys', [orders_field_keys_other | default(''),
+                   orders_hmac_key_previous | default(''), orders_oidc_client_secret_other | default('')]) }}
       topology_orders_replicas:
         description: >-
           Minimum number of replicas of each part of the sample shop. The default is one on each app host, from 2 to 4
@@ -1115,7 +1123,8 @@ argument_specs:
             {{ topology_orders_database_url | replace('PORT', topology_ports.postgres_read_only | string) }}
           ORDERS_RABBITMQ_NODES: "{{ topology_orders_rabbitmq_nodes | join(',') }}"
           ORDERS_RABBITMQ_VHOST: orders
-          ORDERS_RABBITMQ_USER: orders
+          ORDERS_RABBITMQ_USER: >-
+            {{ 'orders' | freehold.platform.login_name(orders_rabbitmq_password | default(''), topology_rotation) }}
           ORDERS_VALKEY_CACHE_NODES: >-
             {{ topology_orders_valkey_nodes | map('regex_replace', '$', ':7100') | join(',') }}
           ORDERS_VALKEY_USER: orders
@@ -1142,7 +1151,8 @@ argument_specs:
         description: PostgreSQL URL of the order service. PORT becomes the port for writing or for reading.
         type: str
         default: >-
-          postgresql://orders@postgres.{{
+          postgresql://{{ 'orders' | freehold.platform.login_name(orders_database_password | default(''),
+          topology_rotation) }}@postgres.{{
           topology_domain }}:PORT/orders?hostaddr={gateway}&sslmode=verify-full&sslrootcert=/run/secrets/ca.crt
       topology_orders_rabbitmq_nodes:
         description: RabbitMQ brokers of the order service, each as ADDRESS:PORT.

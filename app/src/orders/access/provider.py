@@ -107,14 +107,18 @@ class Provider:
         await self._post(f"{self._browsers.token_url.rpartition('/')[0]}/logout", refresh_token=refresh_token)
 
     async def _post(self, url: str, **form: str) -> bytes:
-        form |= {"client_id": self._browsers.client_id, "client_secret": self._settings.secret(CLIENT_SECRET)}
-        try:
-            answer = await self._client.post(url, data=form)
-            if answer.is_success:
-                return answer.content
-            refusal = _REFUSAL.decode(answer.content).error
-        except (httpx.HTTPError, msgspec.DecodeError) as error:
-            raise UnavailableError("The identity provider does not respond.") from error
+        # While the secret is replaced, the provider may have the other one. It checks the secret before it uses a code.
+        for secret in (self._settings.secret(CLIENT_SECRET), *self._settings.secrets(f"{CLIENT_SECRET}_other")):
+            client = {"client_id": self._browsers.client_id, "client_secret": secret}
+            try:
+                answer = await self._client.post(url, data=form | client)
+                if answer.is_success:
+                    return answer.content
+                refusal = _REFUSAL.decode(answer.content).error
+            except (httpx.HTTPError, msgspec.DecodeError) as error:
+                raise UnavailableError("The identity provider does not respond.") from error
+            if refusal not in ("invalid_client", "unauthorized_client"):
+                break
         if refusal == "invalid_grant":
             raise GrantEndedError
         # A configuration error, such as a wrong client secret. It must not log anybody out.

@@ -1,0 +1,157 @@
+"""`secrets rotate`: replace passwords and keys in three runs of site.yml. The vault has the step that is due.
+
+See docs/decisions/0041-rotation-in-three-steps.md.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from freehold import paths, playbooks, secrets, up
+from freehold.command import hint
+from freehold.errors import UserError
+from freehold.progress import console
+from freehold.vault import Vault
+
+VARIABLE = "topology_rotation"
+STEPS = {
+    "accept": "servers accept the old and the new secrets",
+    "switch": "clients use the new secrets",
+    "forget": "servers accept only the new secrets",
+}
+# The server has one password per user. Clients log in as a spare user while it changes.
+SPARE = (
+    "etcd_autoscaler_password",
+    "etcd_deploy_password",
+    "etcd_replicas_password",
+    "keycloak_database_password",
+    "orders_database_password",
+    "orders_rabbitmq_password",
+    "patroni_etcd_password",
+)
+# The server accepts two passwords.
+BOTH = ("orders_valkey_password", "valkey_admin_password", "valkey_monitor_password", "valkey_node_password")
+# The sample shop accepts further keys, one per line.
+OTHERS = {
+    "orders_field_key": "orders_field_keys_other",
+    "orders_hmac_key": "orders_hmac_key_previous",
+    "orders_oidc_client_secret": "orders_oidc_client_secret_other",
+}
+# Stored data and order IDs need the old keys for good. This one is only a login.
+TEMPORARY = "orders_oidc_client_secret_other"
+# A database that is restored to an earlier time has an earlier secret.
+ADMIN, EARLIER_ADMINS = "keycloak_admin_secret", "keycloak_admin_secrets_previous"
+# No request of a user needs these for a new connection.
+AT_ONCE = (
+    ADMIN,
+    "etcd_root_password",
+    "grafana_oidc_client_secret",
+    "haproxy_acme_account_secret",
+    "keycloak_smoke_secret",
+    "oauth2_proxy_client_secret",
+    "oauth2_proxy_cookie_secret",
+    "orders_owner_database_password",
+    "patroni_replication_password",
+    "patroni_rewind_password",
+    "rabbitmq_admin_password",
+    "rabbitmq_erlang_cookie",
+    "rabbitmq_monitor_password",
+)
+WAYS = {
+    name: way
+    for way, names in {"spare": SPARE, "both": BOTH, "others": OTHERS, "at once": AT_ONCE}.items()
+    for name in names
+}
+KEPT = {
+    "alertmanager_smtp_password": "your mail provider issues it",
+    "backup_passphrase": "existing backups are encrypted with it",
+    "grafana_admin_password": "change it in Grafana",
+    "grafana_secret_key": "Grafana's database is encrypted with it",
+    "keepalived_claim_token": "your provider issues it",
+    "swift_secret": "clients outside of the platform have keys of buckets that come from it",
+}
+
+
+def _lines(text: object) -> list[str]:
+    return [line.strip() for line in str(text).splitlines() if line.strip()]
+
+
+def changes(step: str, values: Mapping[str, Any], plan: Mapping[str, Mapping[str, str]]) -> dict[str, object]:
+    """Return what changes in a vault with these values before a step. `plan` has `old`, `new` and `way` by secret."""
+    if step == "forget":
+        return {VARIABLE: {"step": step}} | ({TEMPORARY: None} if TEMPORARY in values else {})
+    found: dict[str, object] = {VARIABLE: {"step": step, "secrets": plan}}
+    for name, one in plan.items():
+        is_new = step == "switch" or one["way"] in ("spare", "at once")
+        used, other = (one["new"], one["old"]) if is_new else (one["old"], one["new"])
+        found[name] = used
+        if name in OTHERS:
+            earlier = [key for key in _lines(values.get(OTHERS[name], "")) if key not in (used.strip(), other.strip())]
+            found[OTHERS[name]] = "\n".join([other, *earlier])
+        if name == ADMIN and step == "accept":
+            found[EARLIER_ADMINS] = [other, *values.get(EARLIER_ADMINS, [])]
+    return found
+
+
+def _plan(inventory: str, vault: Vault) -> tuple[dict[str, dict[str, str]], dict[str, str]]:
+    """Return the secrets to replace, and why each of the others stays."""
+    names = (*WAYS, *KEPT, *OTHERS.values(), "topology_services")
+    hosts = list(playbooks.variables(inventory, "all", *names).values())
+    services = hosts[0]["topology_services"]
+    new, plan = secrets.made_up(), {}
+    kept = {name: why for name, why in KEPT.items() if hosts[0][name]}
+
+    def is_in_vault(name: str) -> bool:
+        return all(str(host[name]) == vault.values.get(name, "") for host in hosts)
+
+    for name, way in WAYS.items():
+        users = [one["name"] for one in services if name in (*one["secrets"], *one["pre_deploy_secrets"])]
+        if not any(host[name] for host in hosts):
+            continue
+        one = {"old": str(hosts[0][name]), "new": new[name], "way": way}
+        if not (is_in_vault(name) and is_in_vault(OTHERS.get(name, name))):
+            kept[name] = f"its value is not written in {paths.short(vault.file)}"
+        elif own := [user for user in users if user not in up.ORDER_SERVICES]:
+            kept[name] = f"your service {own[0]} uses it"
+        elif way == "spare" and users and not _logs_in_as_spare(inventory, services, name, one):
+            kept[name] = f"your settings of {users[0]} have a fixed user name"
+        else:
+            plan[name] = one
+    return plan, kept
+
+
+def _logs_in_as_spare(inventory: str, services: list[dict[str, Any]], name: str, one: dict[str, str]) -> bool:
+    """Return whether the settings of all services that use a password follow its rotation."""
+    trial = changes("accept", {}, {name: {**one, "old": "old", "new": "new"}})
+    found = next(iter(playbooks.variables(inventory, "all[0]", "topology_services", given=trial).values()))
+    pairs = zip(services, found["topology_services"], strict=True)
+    return all(now["settings"] != then["settings"] for now, then in pairs if name in now["secrets"])
+
+
+def rotate(inventory: str) -> None:
+    """Do the steps that remain."""
+    vault, steps = Vault(inventory), list(STEPS)
+    if not vault.values.get(VARIABLE):
+        plan, kept = _plan(inventory, vault)
+        for name, why in sorted(kept.items()):
+            console.print(f"{name} stays: {why}.", markup=False)
+        if not plan:
+            raise UserError(f"{paths.short(vault.file)} has no secret that can be replaced.")
+        # Hosts must have the old secrets of the vault, and all must answer.
+        up.play(inventory, "site")
+        vault.change(changes(steps[0], vault.values, plan))
+    while rotation := vault.values.get(VARIABLE):
+        if not isinstance(rotation, dict) or rotation.get("step") not in steps:
+            raise UserError(f"{VARIABLE} in {paths.short(vault.file)} must have a step: {', '.join(steps)}.")
+        number = steps.index(rotation["step"]) + 1
+        console.print(f"Step {number} of {len(steps)}: {STEPS[rotation['step']]}.", markup=False)
+        up.play(inventory, "site")
+        vault = Vault(inventory)  # somebody may have edited it meanwhile
+        is_last = number == len(steps)
+        vault.change({VARIABLE: None} if is_last else changes(steps[number], vault.values, rotation["secrets"]))
+    console.print(
+        f"The new secrets are in {paths.short(vault.file)}. Give it to the other operators, and save it: "
+        f"{hint('backup', inventory=inventory)}",
+        markup=False,
+    )
