@@ -7,6 +7,8 @@
 # - `install=false`: no packages, only restarts
 # - `until`: start no further host after this time, in seconds since 1970
 # - `downtime=true`: also stop a host whose work no other host can take over
+# - `drain=HOST`: install nothing, but drain this host and leave its services stopped. The next run brings it back.
+#   With an empty name, that is all it does.
 - name: Wait for other operators
   import_playbook: turn.yml
 
@@ -25,9 +27,13 @@
         rules:
           - that: request | default('') in ['', 'restart', 'reboot']
             msg: "request must be restart or reboot (it is `{{ request | default('') }}`)."
+          - that: drain | default('') in groups['all'] + ['']
+            msg: >-
+              The host to drain must be one of {{ groups['all'] | sort | join(', ') }} (it is `{{ drain | default }}`).
           - that: groups['all'] | difference(ansible_play_hosts_all) | length == 0
             msg: An update must check all hosts. Leave --limit out.
-          - that: downtime | default(false) | bool or ansible_check_mode or __update_single | length == 0
+          - that: downtime | default(false) | bool or ansible_check_mode or drain | default(none) == ''
+              or __update_single | length == 0
             msg: >-
               Users cannot work during this update, because these groups have only one host:
               {{ __update_single | join(', ') }}. To accept that, allow downtime.
@@ -47,7 +53,7 @@
       freehold.platform.host_update:
         state: looked
         request: "{{ request | default('') }}"
-        install: "{{ install | default(true) }}"
+        install: "{{ install | default(true) if drain is undefined else false }}"
       register: __update_found
 
     - name: Decide what to do on this host
@@ -55,7 +61,7 @@
         __update_plan: >-
           {{ (dict(groups['all'] | zip(groups['all'] | map('extract', hostvars, '__update_found')))
               | freehold.platform.update_plan(groups['postgres'], security | default(false) | bool)
-             )[inventory_hostname] }}
+             )[inventory_hostname] | combine({'due': inventory_hostname == drain} if drain is defined else {}) }}
         __update_has_proxy: >-
           {{ group_names | intersect(['app', 'identity', 'registry', 'jaeger', 'loki', 'grafana', 'autoscaler'])
              | length > 0 }}
@@ -174,7 +180,7 @@
             reboot_timeout: 900
             # A container has the boot ID of its machine.
             boot_time_command: cat /proc/sys/kernel/random/boot_id; cut -d ' ' -f 22 /proc/1/stat
-          when: __update_installed.reasons | length > 0
+          when: __update_installed.reasons | length > 0 and drain is undefined
       rescue:
         - name: Bring the host back after the failure
           ansible.builtin.import_tasks: tasks/resume.yml
@@ -182,6 +188,10 @@
         - name: Stop the update
           ansible.builtin.fail:
             msg: The update of {{ inventory_hostname }} failed, and it is back in service. The next hosts wait.
+
+    - name: Leave a drained host to its operator
+      ansible.builtin.meta: end_host
+      when: drain is defined
 
     - name: Bring the host back
       ansible.builtin.import_tasks: tasks/resume.yml

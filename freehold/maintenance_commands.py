@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import rich_click as click
 
-from freehold.command import Command
+from freehold.command import Command, hint
 from freehold.options import INVENTORY
-from freehold.parameters import Number, Option
+from freehold.parameters import Argument, Number, Option
 
 PANEL = "Maintain"
 DOWNTIME = Option(
@@ -53,6 +53,28 @@ def _update(
 
 
 @click.command(
+    "drain",
+    cls=Command,
+    panel=PANEL,
+    params=[Argument(["host"], envvar="HOST", example="node1", help="Host to stop."), DOWNTIME, INVENTORY],
+)
+def _drain(inventory: str, host: str, downtime: bool) -> None:
+    """Give a host's work to the others and stop its services, so that you can repair or replace it."""
+    from freehold import up
+
+    up.play(inventory, "update", variables={"drain": host, "downtime": downtime})
+    print(f"{host} has no work. To bring it back, run: {hint('resume', inventory=inventory)}")
+
+
+@click.command("resume", cls=Command, panel=PANEL, params=[INVENTORY])
+def _resume(inventory: str) -> None:
+    """Bring a drained host back, and wait until it is in all its clusters."""
+    from freehold import up
+
+    up.play(inventory, "update", variables={"drain": ""})
+
+
+@click.command(
     "replace-ca",
     cls=Command,
     panel=PANEL,
@@ -72,4 +94,4 @@ def _replace_ca(inventory: str, pause: bool, downtime: bool) -> None:
     authority.replace(inventory, pause=pause, downtime=downtime)
 
 
-COMMANDS = (_update, _replace_ca)
+COMMANDS = (_update, _drain, _resume, _replace_ca)

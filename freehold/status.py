@@ -218,7 +218,7 @@ def _add_restarts(status: Status, answers: Answers) -> None:
         if found.get("reasons"):
             status.restarts[host] = found["reasons"]
         if found.get("unfinished"):
-            status.problems.append(f"{host}: its update has not ended. If none is running, run the update again")
+            status.problems.append(f"{host}: its update has not ended, or it is drained. If no update runs, resume it")
 
 
 def _counts(answers: Answers, label: str, ready: str, prefix: str) -> dict[str, Count]:

@@ -101,6 +101,20 @@ def test_update(site: Site, drill: Drill) -> None:
     works(site)
 
 
+@pytest.mark.slow("ten minutes", "drills")
+def test_replace_host(site: Site, drill: Drill) -> None:
+    """The host of the PostgreSQL primary is drained, and an empty one takes its place."""
+    host, mark = site.primary(), "/var/lib/postgresql/old-disk"
+    site.ask(host, f"sudo touch {mark}")
+    with drill("replace-host"):
+        freehold("drain", host, seconds=LONG_SECONDS)
+        assert site.lab.down(host)
+        deploys.make_hosts(host)
+        freehold("converge", seconds=LONG_SECONDS)
+    site.ask(host, f"sudo test ! -e {mark}")
+    works(site)
+
+
 @pytest.mark.slow("ten minutes", "rotation")
 def test_certificates(site: Site, drill: Drill) -> None:
     """All certificates expire, and the hosts renew them without the controller."""

@@ -114,7 +114,7 @@ def test_an_interrupted_security_update_continues(site: Site, updated: Updated) 
         with subprocess.Popen([*COMMAND, "update", "--security"], cwd=ROOT) as running:
             watch.wait_for(lambda: [] if site.ask(host, "find /run/installs || :") else ["dpkg does not run"], pause=1)
             os.kill(running.pid, signal.SIGTERM)
-        assert f"{host}: complete an interrupted update" in freehold("update", "--security", seconds=LONG_SECONDS)
+        assert f"{host}: bring back after a drain or an interrupted update" in freehold("update", "--security", seconds=LONG_SECONDS)
     assert (updated("haproxy"), updated("less")) == ({host}, set())
     freehold("status")
 
@@ -131,3 +131,16 @@ def test_patroni_is_updated_before_etcd(site: Site) -> None:
     ):
         assert "etcd-server waits: Patroni must be updated" in freehold("update", seconds=LONG_SECONDS)
     assert int(site.ask(last, "cat /var/tmp/installed")) < int(site.ask(first, "cat /var/tmp/installed"))
+
+
+@SLOW
+def test_a_drained_host_stays_stopped_until_it_is_resumed(site: Site) -> None:
+    """The other hosts are not touched."""
+    host, *others = site.groups["data"]
+    started = "systemctl show --property=InvocationID --value patroni"
+    before = site.ask_all(others, started)
+    freehold("drain", host, seconds=LONG_SECONDS)
+    assert set(site.ask(host, "systemctl is-active patroni etcd rabbitmq-server || true").split()) == {"inactive"}
+    freehold("resume", seconds=LONG_SECONDS)
+    health.wait_until_whole(site)
+    assert site.ask_all(others, started) == before

@@ -151,7 +151,7 @@ def test_status_names_the_leaders() -> None:
         (
             "data1",
             ANSWERS["data1"] | {"restart": {"reasons": [], "unfinished": True}},
-            "data1: its update has not ended. If none is running, run the update again",
+            "data1: its update has not ended, or it is drained. If no update runs, resume it",
         ),
         ("ops1", ANSWERS["ops1"] | {"alerts": []}, "Prometheus: its rules are not evaluated"),
     ],
