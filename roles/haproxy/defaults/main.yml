@@ -23,6 +23,7 @@ haproxy_request_timeout_ms: 5000
 
 # How fast the edge detects failed hosts and stops using them.
 haproxy_connect_timeout_ms: 250
+haproxy_silence_ms: 300
 haproxy_check_interval_ms: 1000
 haproxy_slowstart_seconds: 5
 # Further requests wait at the edge for a while. Otherwise all of them would open connections to a busy host at once.

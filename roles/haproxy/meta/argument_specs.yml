@@ -91,6 +91,12 @@ argument_specs:
           second or, on routes with more than one retry, for up to half the time of all attempts.
         type: int
         default: 40
+      haproxy_silence_ms:
+        description: >-
+          HAProxy closes a connection to an app host that acknowledges no data for this many milliseconds. Requests on
+          it fail unless they may be repeated. Set 1000 if the network between your hosts loses packets.
+        type: int
+        default: 300
       haproxy_canary_percents:
         description: >-
           Shares of the requests in percent that a deploy with C(-e canary=true) gives to the first host with the new

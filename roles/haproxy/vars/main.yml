@@ -21,9 +21,6 @@ __haproxy_stream_timeout_ms: 60000
 # Maximum number of streams on a host. They stay open for hours, so many of them do not mean that a host is slow.
 __haproxy_streams_per_host: 2000
 
-# HAProxy closes a connection on which the host does not acknowledge a request for this long. Otherwise further requests
-# would wait on it too.
-__haproxy_silence_ms: 300
 # A route with several retries gives new requests one long attempt instead, once it has more open requests than arrive
 # during one attempt, plus this number.
 __haproxy_under_way: 20
