@@ -139,7 +139,9 @@ class Realm:
             self._change(f"created the realm {wanted['realm']}", "POST", "", wanted)
             return not self._dry
         if differs(wanted, found):
-            self._change(f"changed the realm {wanted['realm']}", "PUT", self._path, wanted)
+            # Keycloak removes the attributes that an update leaves out.
+            attributes = found.get("attributes", {}) | wanted.get("attributes", {})
+            self._change(f"changed the realm {wanted['realm']}", "PUT", self._path, wanted | {"attributes": attributes})
         return True
 
     def roles(self, wanted: list[Json], sign_up: list[str]) -> None:

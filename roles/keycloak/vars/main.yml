@@ -66,6 +66,7 @@ __keycloak_own_settings:
   eventsEnabled: true
   eventsExpiration: 2592000
   adminEventsEnabled: true
+  attributes: {adminEventsExpiration: "2592000"}
 
 __keycloak_client_scopes: >-
   {%- set scopes = [] -%}
