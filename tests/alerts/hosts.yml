@@ -105,6 +105,37 @@ tests:
       - eval_time: 3m
         alertname: HostDiskFull
         exp_alerts: []
+  - name: "HostDiskNearlyFull: more than 90 %"
+    interval: 15s
+    input_series:
+      - series: 'node_filesystem_avail_bytes{instance="data1", job="node", mountpoint="/var/lib/postgresql", device="/dev/loop0", zone="a"}'
+        values: '50x100'
+      - series: 'node_filesystem_size_bytes{instance="data1", job="node", mountpoint="/var/lib/postgresql", device="/dev/loop0", zone="a"}'
+        values: '1000x100'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: HostDiskNearlyFull
+        exp_alerts:
+          - exp_labels:
+              instance: "data1"
+              mountpoint: "/var/lib/postgresql"
+              severity: "critical"
+              zone: "a"
+            exp_annotations:
+              dashboard: "/d/freehold-capacity?var-host=data1"
+              runbook: "docs/runbooks/HostDiskNearlyFull.md"
+              summary: "data1: /var/lib/postgresql is 95% full."
+  - name: "HostDiskNearlyFull: not yet"
+    interval: 15s
+    input_series:
+      - series: 'node_filesystem_avail_bytes{instance="data1", job="node", mountpoint="/var/lib/postgresql", device="/dev/loop0", zone="a"}'
+        values: '150x100'
+      - series: 'node_filesystem_size_bytes{instance="data1", job="node", mountpoint="/var/lib/postgresql", device="/dev/loop0", zone="a"}'
+        values: '1000x100'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: HostDiskNearlyFull
+        exp_alerts: []
   - name: "HostDiskFillsSoon: half full and falling fast"
     interval: 15s
     input_series:

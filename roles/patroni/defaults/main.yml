@@ -10,6 +10,7 @@ patroni_max_connections: 100
 patroni_wal_mb: 512
 patroni_client_networks: "{{ topology_tier_networks.data }}"
 patroni_join_seconds: 300
+patroni_ballast_mb: 1024
 
 # PostgreSQL parameters for the whole cluster, in addition to this role's own.
 patroni_parameters: {}

@@ -49,6 +49,12 @@ argument_specs:
           Maximum number of seconds for this host to become a running member. It includes copying the database.
         type: int
         default: 300
+      patroni_ballast_mb:
+        description: >-
+          Size of C(/var/lib/postgresql/ballast), a file to delete when the disk is full. It is created only while four
+          times as much is free. With 0, it is not created.
+        type: int
+        default: 1024
       patroni_parameters:
         description: >-
           PostgreSQL parameters for the whole cluster. They are added to this role's own and override them. Use numbers

@@ -36,3 +36,18 @@
       - {src: rejoin.timer.j2, dest: /etc/systemd/system/patroni-rejoin.timer}
   register: __patroni_beside
   notify: Restart the PostgreSQL exporter
+
+# All data hosts have the same data, so their disks fill at the same time. Deleting rows needs free space, too.
+- name: Reserve space to free when the disk is full
+  ansible.builtin.shell:
+    cmd: |
+      set -eu -o pipefail
+      free=$(df --block-size=1M --output=avail . | tail -n 1)
+      size={{ patroni_ballast_mb | int }}
+      if ((size > 0 && free >= 4 * size)); then fallocate --length "${size}M" ballast; echo created; fi
+    chdir: /var/lib/postgresql
+    creates: /var/lib/postgresql/ballast
+    executable: /bin/bash
+  register: __patroni_ballast
+  changed_when: __patroni_ballast.stdout | default('') == 'created'
+  when: not ansible_check_mode

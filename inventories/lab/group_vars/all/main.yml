@@ -22,6 +22,9 @@ topology_controller_networks: ["{{ lab_prefix }}.1/32"]
 fleet_builders:
   app: {address: "{{ lab_prefix }}.242"}
 
+# The disks of the lab are small.
+patroni_ballast_mb: 64
+
 # On a busy laptop, a login to one of the lab's hosts can take longer than to a server.
 base_rollback_seconds: 120
 firewall_rollback_seconds: 120

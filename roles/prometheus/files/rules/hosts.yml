@@ -56,6 +56,14 @@ groups:
           summary: "{{ $labels.instance }}: {{ $labels.mountpoint }} is {{ $value | humanizePercentage }} full."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-capacity?var-host={{ $labels.instance }}"
           runbook: docs/runbooks/HostDiskFull.md
+      - alert: HostDiskNearlyFull
+        expr: max by (instance, zone, mountpoint) (instance:filesystem_used:ratio) > 0.9
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }}: {{ $labels.mountpoint }} is {{ $value | humanizePercentage }} full."
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-capacity?var-host={{ $labels.instance }}"
+          runbook: docs/runbooks/HostDiskNearlyFull.md
       - alert: HostDiskFillsSoon
         expr: >-
           instance:filesystem_avail_in_4h:bytes < 0
