@@ -102,6 +102,23 @@
         __service_deployed: "{{ service | split(',') }}"
         __service_pre_deploy_images: "{{ __service_images | combine(dict(__service_deployed | product([image]))) }}"
 
+- name: Let PgBouncer forget statements from before the migrations
+  hosts: postgres
+  strategy: freehold.platform.freehold
+  force_handlers: true
+  become: true
+  gather_facts: false
+  ignore_unreachable: true
+  roles:
+    - role: topology
+  tasks:
+    - name: Reconnect if a service has migrations
+      ansible.builtin.include_role:
+        name: pgbouncer
+        tasks_from: reconnect.yml
+      when: services | selectattr('name', 'in', service | split(',')) | map(attribute='pre_deploy', default=[]) | select
+        | length > 0
+
 - name: Take the canary host out of the load balancers
   hosts: deploy_canary_edges
   strategy: freehold.platform.freehold

@@ -70,11 +70,16 @@ def test_a_deploy_fails_nothing(site: Site, rate: float, tmp_path: Path) -> None
     load = Load(site, SKUS, rate=rate, name="deploy")
 
     deployed: list[float] = []
+    primary, psql = site.primary(), "sudo -u postgres psql --tuples-only --no-align"
+    began = site.ask(primary, psql, "SELECT now()").strip()
 
     def events() -> None:
         deploy(second, other, **trial(rate))
         deployed.append(time.monotonic())
         assert all(second.split(":")[1] in str(shown) for shown in running(site).values()), running(site)
+        # Statements that were prepared before a migration would fail on these.
+        older = f"SELECT pid FROM pg_stat_activity WHERE usename = 'orders' AND backend_start < '{began}'"  # noqa: S608
+        assert site.ask(primary, psql, older).split() == []
         deploy(first, archive)
 
     load.during(events)
