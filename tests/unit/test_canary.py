@@ -22,8 +22,10 @@ Trouble = Callable[[int], dict[str, int]]
 Patch = pytest.MonkeyPatch
 
 
-class Edge(canary.Edge):
+class Edge:
     """Two hosts that get 20 requests a second each. `trouble` has what else the first one counts in a second."""
+
+    counted = canary.Edge.counted
 
     def __init__(self, trouble: Trouble) -> None:
         self.now, self.share, self._trouble = 0, 0, trouble
@@ -34,7 +36,7 @@ class Edge(canary.Edge):
     def give(self, service: str, host: str, percent: int) -> None:
         self.share = percent
 
-    def _of(self, service: str) -> list[dict]:
+    def _of(self, service: str) -> list[dict[str, object]]:
         more = sum((Counter(self._trouble(second)) for second in range(self.now)), Counter())
         return [{"svname": "new", "hrsp_2xx": 20 * self.now, **more}, {"svname": "old", "hrsp_2xx": 20 * self.now}]
 
@@ -53,14 +55,16 @@ def trial(monkeypatch: Patch, trouble: Trouble) -> tuple[str, Edge]:
 
 @pytest.mark.parametrize("pause", [{"wretr": 6}, {"ms": 400}], ids=["repeated attempts", "late answers"])
 @pytest.mark.parametrize("seconds", [{0}, {1, 4}])
-def test_a_host_that_stands_still_for_a_moment_passes(monkeypatch: Patch, pause: dict, seconds: set) -> None:
+def test_a_host_that_stands_still_for_a_moment_passes(
+    monkeypatch: Patch, pause: dict[str, int], seconds: set[int]
+) -> None:
     """One pause, such as a slow write to a disk, hits all requests that are under way. No user got an error."""
     reason, edge = trial(monkeypatch, lambda second: pause if second in seconds else {})
     assert (reason, edge.share) == ("", 50)
 
 
 @pytest.mark.parametrize(("fault", "said"), [({"wretr": 6}, "requests failed"), ({"ms": 400}, "responses took")])
-def test_a_host_that_stays_worse_fails(monkeypatch: Patch, fault: dict, said: str) -> None:
+def test_a_host_that_stays_worse_fails(monkeypatch: Patch, fault: dict[str, int], said: str) -> None:
     """Also if users notice nothing yet."""
     reason, edge = trial(monkeypatch, lambda _: fault)
     assert said in reason
