@@ -177,15 +177,16 @@ def _prepare(inventory: str) -> None:
             is_usual=False,
             help="`rotate` replaces the passwords and keys while users work. Run it again after an interruption.",
         ),
+        maintenance_commands.DOWNTIME,
         INVENTORY,
     ],
 )
-def _secrets(inventory: str, action: str) -> None:
+def _secrets(inventory: str, action: str, downtime: bool) -> None:
     """Add missing secrets. For an inventory with a vault, print new ones for you to add."""
     from freehold import rotation, secrets
 
     if action:
-        rotation.rotate(inventory)
+        rotation.rotate(inventory, downtime=downtime)
     elif file := secrets.file(inventory):
         made = secrets.generate(file)
         notes.print(f"{paths.short(file)}: {', '.join(made) + ' added' if made else 'complete'}", markup=False)

@@ -11,6 +11,7 @@ from typing import Any
 from freehold import paths, playbooks, secrets, up
 from freehold.command import hint
 from freehold.errors import UserError
+from freehold.locks import locked
 from freehold.progress import console
 from freehold.vault import Vault
 
@@ -129,27 +130,47 @@ def _logs_in_as_spare(inventory: str, services: list[dict[str, Any]], name: str,
     return all(now["settings"] != then["settings"] for now, then in pairs if name in now["secrets"])
 
 
-def rotate(inventory: str) -> None:
-    """Do the steps that remain."""
-    vault, steps = Vault(inventory), list(STEPS)
-    if not vault.values.get(VARIABLE):
-        plan, kept = _plan(inventory, vault)
-        for name, why in sorted(kept.items()):
-            console.print(f"{name} stays: {why}.", markup=False)
-        if not plan:
-            raise UserError(f"{paths.short(vault.file)} has no secret that can be replaced.")
-        # Hosts must have the old secrets of the vault, and all must answer.
-        up.play(inventory, "site")
-        vault.change(changes(steps[0], vault.values, plan))
+def _begin(inventory: str) -> None:
+    """Write the first step into the vault."""
+    vault = Vault(inventory)
+    plan, kept = _plan(inventory, vault)
+    for name, why in sorted(kept.items()):
+        console.print(f"{name} stays: {why}.", markup=False)
+    if not plan:
+        raise UserError(f"{paths.short(vault.file)} has no secret that can be replaced.")
+    # Hosts must have the old secrets of the vault, and all must answer.
+    up.play(inventory, "site")
+    if (now := Vault(inventory)).values != vault.values:
+        raise UserError(f"{paths.short(vault.file)} was changed meanwhile. No secret is replaced yet: start again.")
+    now.change(changes(next(iter(STEPS)), now.values, plan))
+
+
+def _steps(inventory: str, *, downtime: bool) -> Vault:
+    """Do the steps that remain, and return the vault."""
+    steps = list(STEPS)
+    if not (was_interrupted := bool(Vault(inventory).values.get(VARIABLE))):
+        _begin(inventory)
+    vault = Vault(inventory)
     while rotation := vault.values.get(VARIABLE):
         if not isinstance(rotation, dict) or rotation.get("step") not in steps:
             raise UserError(f"{VARIABLE} in {paths.short(vault.file)} must have a step: {', '.join(steps)}.")
         number = steps.index(rotation["step"]) + 1
         console.print(f"Step {number} of {len(steps)}: {STEPS[rotation['step']]}.", markup=False)
         up.play(inventory, "site")
+        if was_interrupted:
+            # The interrupted run may have written files that no part has loaded, and this run found them unchanged.
+            up.play(inventory, "update", variables={"request": "restart", "install": False, "downtime": downtime})
+            was_interrupted = False
         vault = Vault(inventory)  # somebody may have edited it meanwhile
         is_last = number == len(steps)
         vault.change({VARIABLE: None} if is_last else changes(steps[number], vault.values, rotation["secrets"]))
+    return vault
+
+
+def rotate(inventory: str, *, downtime: bool = False) -> None:
+    """Begin a rotation, or continue the one in the vault."""
+    with locked(up.Run(inventory, 0.0).state / "locks" / "rotation"):
+        vault = _steps(inventory, downtime=downtime)
     console.print(
         f"The new secrets are in {paths.short(vault.file)}. Give it to the other operators, and save it: "
         f"{hint('backup', inventory=inventory)}",

@@ -74,8 +74,8 @@ def test_an_interrupted_rotation_continues_and_a_second_one_keeps_the_keys_of_st
     (inventory / "zz.yml").write_text(yaml.safe_dump(overrides), encoding="utf-8")
     steps: list[str] = []
 
-    def play(*_: str) -> None:
-        steps.append(Vault(NAME).values.get(rotation.VARIABLE, {}).get("step", ""))
+    def play(_: str, name: str, **__: object) -> None:
+        steps.append(Vault(NAME).values.get(rotation.VARIABLE, {}).get("step", "") if name == "site" else name)
         if steps == ["", "accept", "switch"]:
             raise CommandError(["site.yml"], 2, inventory / "zz.yml", "a host does not answer")
 
@@ -90,7 +90,7 @@ def test_an_interrupted_rotation_continues_and_a_second_one_keeps_the_keys_of_st
     seen = next(iter(playbooks.variables(NAME, "all[0]", rotation.VARIABLE).values()))[rotation.VARIABLE]
     assert seen["secrets"]["valkey_admin_password"]["old"] == "{{ odd }}"
     rotation.rotate(NAME)
-    assert steps == ["", "accept", "switch", "switch", "forget"]
+    assert steps == ["", "accept", "switch", "switch", "update", "forget"]
     second = Vault(NAME).values
     stay = {*rotation.KEPT, "orders_valkey_password", "orders_database_password", "etcd_root_password"}
     assert {name for name in first if first[name] == second[name]} == stay
@@ -104,6 +104,15 @@ def test_an_interrupted_rotation_continues_and_a_second_one_keeps_the_keys_of_st
     for key in ("orders_field_key", "orders_hmac_key"):
         assert third[rotation.OTHERS[key]].split() == [second[key], first[key]]
     assert (inventory / "vault.yml").read_bytes().startswith(b"$ANSIBLE_VAULT")
+
+
+def test_an_edit_of_the_vault_before_the_first_step_is_kept(inventory: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The plan was made for other values."""
+    monkeypatch.setattr(up, "play", lambda *_: Vault(NAME).change({"mine": "new"}))
+    with pytest.raises(UserError, match="was changed meanwhile"):
+        rotation.rotate(NAME)
+    assert Vault(NAME).values["mine"] == "new"
+    assert [file.name for file in inventory.glob(".*")] == []
 
 
 def test_a_wrong_vault_password_changes_nothing(inventory: Path, tmp_path: Path) -> None:
