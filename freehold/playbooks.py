@@ -22,7 +22,7 @@ TASK = re.compile(r"^(?:TASK|RUNNING HANDLER) \[(.*)\] \**$")
 FAILURE = re.compile(r"^(?:fatal|failed): \[([^]]+?)(?: -> [^]]+)?\].*=> ?(.*)$")
 RECAP = re.compile(r"^(\S+) +: ok=(\d+) +changed=(\d+) +unreachable=(\d+) +failed=(\d+) +skipped=(\d+)")
 # Lines about other playbooks and operators.
-NOTICES = ("Waiting for ", "Updated from the hosts")
+NOTICES = ("Waiting for ", "Updated from the hosts", "Not locked ")
 # The output that these patterns expect, whatever the user's environment asks for.
 PLAIN_OUTPUT = {
     "ANSIBLE_FORCE_COLOR": "0",

@@ -62,6 +62,11 @@ class SharedState:
         self._note(newest["version"], theirs)
         return changed
 
+    def is_behind(self, line: str) -> bool:
+        """Return whether a host's copy is newer than this folder."""
+        copy = self._open(line)
+        return copy is not None and copy["version"] > self._record()["version"]
+
     def has_changed(self) -> bool:
         """Return whether a file differs from the last shared version."""
         return bool(self.passphrase) and _digest(self._files()) != self._record()["digest"]

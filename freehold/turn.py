@@ -35,7 +35,7 @@ lock=/run/freehold-turn copy=/var/lib/freehold/shared-state
 exec 9>>$lock
 if ! flock --nonblock 9; then printf '\n{MARK} held %s\n' "$(cat $lock)"; exit; fi
 printf %s "$1" >$lock
-printf '\n{MARK} free %s,%s\n' "$(base64 -w0 "$2")" "$(cat $copy)"
+printf '\n{MARK} free %s,%s\n' "$(base64 -w0 "$2" 2>/dev/null)" "$(cat $copy 2>/dev/null)"
 while read -r -t {SILENCE_SECONDS} line; do
   if [ -n "$line" ]; then
     mkdir -p -m 755 /var/lib/freehold && echo "$line" >$copy.new && sync $copy.new && mv $copy.new $copy
@@ -62,7 +62,7 @@ class Lock:
 
     def __init__(self, host: str, order: Order) -> None:
         self.host, self._order = host, order
-        self.other = self.copy = ""
+        self.other = self.copy = self.problem = ""
         self.authorities: set[str] = set()
         self._session: asyncio.subprocess.Process | None = None
         self._is_free = False
@@ -78,9 +78,9 @@ class Lock:
         program, *words = self._order.log_ins[self.host]
         remote = shlex.join(["sudo", "-n", "bash", "-c", ON_HOST, MARK, self._order.holder, self._order.ca_file])
         options = [word for option in OPTIONS for word in ("-o", option)]
-        pipe, nowhere = asyncio.subprocess.PIPE, asyncio.subprocess.DEVNULL
+        pipe, same = asyncio.subprocess.PIPE, asyncio.subprocess.STDOUT
         self._session = await asyncio.create_subprocess_exec(
-            program, "-T", *options, *words, remote, stdin=pipe, stdout=pipe, stderr=nowhere, limit=1 << 24
+            program, "-T", *options, *words, remote, stdin=pipe, stdout=pipe, stderr=same, limit=1 << 24
         )
         state, rest = await self._answer()
         self.other = (rest or "another playbook") if state == "held" else ""
@@ -92,6 +92,7 @@ class Lock:
     async def _answer(self) -> tuple[str, str]:
         assert self._session is not None
         assert self._session.stdout is not None
+        self.problem = "no answer"
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(ANSWER_SECONDS):
                 # A login may print other lines first.
@@ -99,6 +100,7 @@ class Lock:
                     mark, state, rest, *_ = [*line.decode(errors="replace").strip().split(" ", 2), "", ""]
                     if mark == MARK:
                         return state, rest
+                    self.problem = line.decode(errors="replace").strip() or self.problem
         return "", ""
 
     def send(self, line: str) -> None:
@@ -129,6 +131,7 @@ class Turn:
         self._majority = len(self._locks) // 2 + 1
         self._state = SharedState(Path(order.folder), order.passphrase)
         self._copy = ""
+        self._is_behind = False
 
     def _playbook_runs(self) -> bool:
         try:
@@ -150,14 +153,22 @@ class Turn:
                 return ""
         return next((lock.other for lock in self._locks if lock.other), "")
 
-    async def _wait(self) -> None:
+    async def _wait(self) -> bool:
+        """Wait for the turn. Return False if this playbook has it already, or has ended."""
         began, said = time.monotonic(), ""
-        while (other := await self._try()) and self._playbook_runs():
+        while self._playbook_runs():
+            other = await self._try()
+            if self._order.holder in {lock.other for lock in self._locks}:
+                return False
+            # After a wait, hosts that do not answer are more likely a fault of this controller's network.
+            if not other and (not said or any(lock.is_mine for lock in self._locks)):
+                return True
             await self._free()
-            if other != said and time.monotonic() > began + QUIET_SECONDS:
+            if other not in ("", said) and time.monotonic() > began + QUIET_SECONDS:
                 _tell(say=f"Waiting for {(said := other)}")
             # Two that wait must not try at the same moment each time.
             await asyncio.sleep(random.uniform(1, 4) if said else 0.3)  # noqa: S311
+        return False
 
     def _refusal(self) -> str:
         """Return why this controller must not change the hosts, or nothing."""
@@ -181,7 +192,10 @@ class Turn:
                 lock.send("")
             else:
                 await lock.take()
-                lock.send(self._copy)
+                if lock.is_mine and self._state.is_behind(lock.copy):
+                    self._is_behind = True
+                else:
+                    lock.send(self._copy)
 
     def _share(self) -> None:
         if self._state.has_changed() and (copy := self._state.copy()):
@@ -191,17 +205,22 @@ class Turn:
 
     def _is_lost(self) -> bool:
         """Return whether another playbook got its turn while this controller was cut off."""
-        return sum(lock.other not in ("", self._order.holder) for lock in self._locks) >= self._majority
+        others = sum(lock.other not in ("", self._order.holder) for lock in self._locks)
+        return self._is_behind or others >= max(self._majority, 1)
 
     async def _free(self) -> None:
         await asyncio.gather(*(lock.free() for lock in self._locks))
 
     async def run(self) -> None:
         """Wait for the turn, and keep it until the playbook ends."""
+        keeping: list[asyncio.Task[None]] = []
         try:
-            await self._wait()
-            if not self._playbook_runs():
+            if not await self._wait():
+                _tell(taken=[])
                 return
+            if self._locks and not any(lock.is_mine for lock in self._locks):
+                first = self._locks[0]
+                _tell(say=f"Not locked against other operators. {first.host}: {first.problem}")
             taken = self._state.take(lock.copy for lock in self._locks if lock.is_mine)
             if refusal := self._refusal():
                 _tell(error=refusal)
@@ -212,13 +231,13 @@ class Turn:
             while self._playbook_runs():
                 if self._is_lost():
                     os.kill(self._order.playbook, signal.SIGINT)
-                    break
+                    return
                 self._share()
                 await asyncio.sleep(POLL_SECONDS)
             self._share()
+        finally:
             for task in keeping:
                 task.cancel()
-        finally:
             await self._free()
 
 

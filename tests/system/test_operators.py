@@ -21,7 +21,8 @@ def operator(site: Site, folder: Path, *commands: str) -> Iterator[subprocess.Po
     folder.mkdir(exist_ok=True)
     tasks = [{"name": "Work", "ansible.builtin.shell": {"cmd": one, "chdir": str(folder)}} for one in commands]
     work = {"hosts": "all[0]", "tasks": [{"block": tasks, "delegate_to": "localhost"}]}
-    plays = [{"import_playbook": str(ROOT / "ansible/turn.yml")}, work]
+    # Twice, as in a playbook that imports both site.yml and deploy.yml.
+    plays = [*({"import_playbook": str(ROOT / "ansible/turn.yml")} for _ in range(2)), work]
     playbook = folder.with_suffix(".yml")
     playbook.write_text(yaml.safe_dump(plays), encoding="utf-8")
     given = json.dumps({"topology_state_dir": str(folder)})

@@ -32,6 +32,7 @@ def test_a_change_travels_in_both_directions_and_an_old_copy_does_not_undo_it(tm
     assert other.has_changed()
     assert other.take([old]) == []
     new = other.copy()
+    assert (one.is_behind(new), other.is_behind(old)) == (True, False)
     assert one.take([old, new, old]) == [KEY, "pki/next.key"]
     assert (one.folder / KEY).read_text() == "next"
     assert not (one.folder / "pki/next.key").exists()

@@ -10,12 +10,12 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
 from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
+from ansible.plugins.loader import connection_loader
 from ansible.utils.display import Display
 
 from ansible import constants, context
@@ -41,6 +41,7 @@ options:
   ca_file: {description: File with the authorities that a host trusts., type: str, required: true}
   new_authority: {description: Whether to continue without the hosts' authority., type: bool, default: false}
 """
+KEY_CHECKING = ("ansible_host_key_checking", "ansible_ssh_host_key_checking")
 
 
 class ActionModule(ActionBase):
@@ -62,10 +63,10 @@ class ActionModule(ActionBase):
         )
         playbook = multiprocessing.parent_process()
         process = playbook.pid if playbook and playbook.pid else os.getpid()
-        name, since = Path(context.CLIARGS["args"][0]).name, time.strftime("%H:%M:%S UTC", time.gmtime())
+        name = Path(context.CLIARGS["args"][0]).name
         order = Order(
-            log_ins={host: self._log_in(host, (task_vars or {})["hostvars"][host]) for host in arguments["hosts"]},
-            holder=f"{name} of {getpass.getuser()} on {socket.gethostname()} (process {process}, started at {since})",
+            log_ins={host: _log_in(host, (task_vars or {})["hostvars"][host]) for host in arguments["hosts"]},
+            holder=f"{name} of {getpass.getuser()} on {socket.gethostname()} (process {process})",
             playbook=process,
             folder=os.path.normpath(arguments["folder"]),
             passphrase=arguments["passphrase"],
@@ -77,21 +78,27 @@ class ActionModule(ActionBase):
             Display().display(f"Updated from the hosts: {', '.join(taken)}", color="yellow")
         return result | {"changed": False, "taken": taken}
 
-    def _log_in(self, host: str, variables: Any) -> list[str]:  # noqa: ANN401
-        """Return the command that logs in to a host, with Ansible's own options where the inventory has none."""
-        given = context.CLIARGS
-        found = {
-            "ansible_user": given.get("remote_user") or constants.DEFAULT_REMOTE_USER,
-            "ansible_port": constants.DEFAULT_REMOTE_PORT,
-            "ansible_private_key_file": given.get("private_key_file"),
-            "ansible_ssh_args": self._connection.get_option("ssh_args") if self._has("ssh_args") else "",
-            "ansible_ssh_common_args": given.get("ssh_common_args"),
-            "ansible_ssh_extra_args": given.get("ssh_extra_args"),
-        } | {name: variables[name] for name in ssh_command.VARIABLES if name in variables}
-        return ssh_command.of(host, {name: str(found.get(name) or "") for name in ssh_command.VARIABLES})
 
-    def _has(self, option: str) -> bool:
-        return bool(self._connection and self._connection.has_option(option))
+def _log_in(host: str, variables: Any) -> list[str]:  # noqa: ANN401
+    """Return the command that logs in to a host, with the options that Ansible's own connection would have."""
+    ssh = connection_loader.get("ssh", class_only=True)
+    found = {name: variables[name] for name in (*ssh_command.VARIABLES, *KEY_CHECKING) if name in variables}
+
+    def option(name: str) -> Any:  # noqa: ANN401
+        return constants.config.get_config_value(
+            name, plugin_type="connection", plugin_name=ssh._load_name, variables=found
+        )
+
+    usual = {
+        "ansible_user": context.CLIARGS.get("remote_user") or option("remote_user"),
+        "ansible_port": option("port"),
+        "ansible_private_key_file": option("private_key_file"),
+        **{f"ansible_{name}": option(name) for name in ("ssh_args", "ssh_common_args", "ssh_extra_args")},
+    }
+    program, *words = ssh_command.of(
+        host, {name: str((usual | found).get(name) or "") for name in ssh_command.VARIABLES}
+    )
+    return [program, *([] if option("host_key_checking") else ["-o", "StrictHostKeyChecking=no"]), *words]
 
 
 def _start(order: Order) -> list[str]:

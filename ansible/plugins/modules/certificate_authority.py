@@ -146,7 +146,7 @@ def main() -> None:
         module.fail_json(
             msg=f"{missing} is missing, but {paths[present.index(True)]} exists. Restore the missing file from a "
             "backup (docs/how-to/certificates-and-secrets.md#back-up-the-certificate-authority). To create a new "
-            f"authority and replace every certificate, move {directory} away."
+            f"authority and replace every certificate, move {directory} away and add -e new_authority=true."
         )
     if not module.check_mode:
         os.makedirs(directory, mode=0o700, exist_ok=True)
