@@ -75,7 +75,7 @@ class ActionModule(ActionBase):
         )
         taken = _start(order)
         if taken:
-            Display().display(f"Updated from the hosts: {', '.join(taken)}", color="yellow")
+            Display().display(f"Updated from the hosts: {', '.join(taken)}", color="yellow", stderr=True)
         return result | {"changed": False, "taken": taken}
 
 
@@ -123,6 +123,6 @@ def _start(order: Order) -> list[str]:
                 raise AnsibleActionFail(answer["error"])
             if "taken" in answer:
                 return list(answer["taken"])
-            Display().display(answer["say"], color="yellow")
+            Display().display(answer["say"], color="yellow", stderr=True)
         errors.seek(0)
         raise AnsibleActionFail(f"Could not lock the hosts: {errors.read().strip()}")
