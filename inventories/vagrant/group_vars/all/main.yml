@@ -27,3 +27,6 @@ topology_resolvers: [192.168.121.1, 10.0.2.3]
 # On a busy laptop, a login to one of these machines can take longer than to a server.
 base_rollback_seconds: 120
 firewall_rollback_seconds: 120
+
+# The disks of the machines are small.
+patroni_ballast_mb: 64
