@@ -116,9 +116,9 @@ def test_an_edit_of_the_vault_before_the_first_step_is_kept(inventory: Path, mon
 
 
 def test_a_wrong_vault_password_changes_nothing(inventory: Path, tmp_path: Path) -> None:
-    """The message names the file."""
+    """The message names the inventory and the cause."""
     before = (inventory / "vault.yml").read_bytes()
     (tmp_path / "password").write_text("another", encoding="utf-8")
-    with pytest.raises(UserError, match=r"(?s)vault\.yml: .*Decryption failed"):
+    with pytest.raises(UserError, match=r"(?s)inventories/production.*Decryption failed"):
         rotation.rotate(NAME)
     assert (inventory / "vault.yml").read_bytes() == before
