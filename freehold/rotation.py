@@ -32,7 +32,13 @@ SPARE = (
     "patroni_etcd_password",
 )
 # The server accepts two passwords.
-BOTH = ("orders_valkey_password", "valkey_admin_password", "valkey_monitor_password", "valkey_node_password")
+BOTH = (
+    "orders_valkey_password",
+    "swift_secret",
+    "valkey_admin_password",
+    "valkey_monitor_password",
+    "valkey_node_password",
+)
 # The sample shop accepts further keys, one per line.
 OTHERS = {
     "orders_field_key": "orders_field_keys_other",
@@ -70,7 +76,6 @@ KEPT = {
     "grafana_admin_password": "change it in Grafana",
     "grafana_secret_key": "Grafana's database is encrypted with it",
     "keepalived_claim_token": "your provider issues it",
-    "swift_secret": "clients outside of the platform have keys of buckets that come from it",
 }
 
 

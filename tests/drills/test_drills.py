@@ -13,7 +13,7 @@ import pytest
 from freehold import rotation, up
 from freehold.vault import Vault
 from tests.drills.conftest import SKUS, Drill
-from tests.support import deploys, health, images, logins, logs, packages, people, watch
+from tests.support import buckets, deploys, health, images, logins, logs, packages, people, watch
 from tests.support.commands import freehold
 from tests.support.site import Site
 
@@ -168,13 +168,14 @@ def test_secrets(site: Site, drill: Drill) -> None:
         own = {"Origin": site.url, "If-None-Match": "*", "Idempotency-Key": uuid.uuid4().hex}
         browser.put("/v1/me/profile", json=profile, headers=own).raise_for_status()
         placed = browser.post("/v1/orders", json={"lines": [{"sku": SKUS[0], "quantity": 1}]}, headers=own)
-        with people.logging_in(site, user) as answers:
+        with people.logging_in(site, user) as answers, buckets.trying_keys(site) as accepted_keys:
             freehold("secrets", "rotate", seconds=LONG_SECONDS)
         # The session, the encrypted name and the order's ID are from before.
         assert browser.get("/v1/me/profile").json()["name"] == profile["name"]
         browser.get(placed.headers["location"]).raise_for_status()
     assert answers
     assert all(answers), answers
+    assert accepted_keys == [{"old"}, {"old", "new"}, {"new"}]
     new = Vault(site.inventory).values
     assert {name for name in (*rotation.WAYS, *rotation.KEPT) if old[name] != new[name]} == set(rotation.WAYS)
     assert rotation.VARIABLE not in new

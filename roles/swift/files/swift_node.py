@@ -39,6 +39,7 @@ COPIED = CACHE / "copied"
 PARTITION_BITS = 4
 
 Job = Callable[[], object]
+App = Callable[[dict[str, Any], object], object]
 
 
 def write_rings(node: dict[str, Any]) -> None:
@@ -49,6 +50,19 @@ def write_rings(node: dict[str, Any]) -> None:
         common = {"region": 1, "weight": 1, "meta": "", "device": DEVICE.name, "port": node["ports"][kind]}
         devices = [{"id": number, "zone": number, "ip": ip, **common} for number, ip in enumerate(addresses)]
         RingData(copies, devices, 32 - PARTITION_BITS).save(str(CACHE / f"{kind}.ring.gz"))
+
+
+def other_keys(_: object, **keys: str) -> Callable[[App], App]:
+    """Return the filter that accepts a second key for each bucket. Swift's tempauth knows one key per user."""
+
+    def answer(app: App, env: dict[str, Any], start_response: object) -> object:
+        login = env.get("s3api.auth_details")
+        if login and (other := keys.get(f"key_{login['access_key'].partition(':')[0]}")):
+            check = login["check_signature"]
+            env["s3api.auth_details"] = {**login, "check_signature": lambda key: check(key) or check(other)}
+        return app(env, start_response)
+
+    return lambda app: partial(answer, app)
 
 
 def once(daemon: type, kind: str) -> Any:  # noqa: ANN401  (Swift has no types)

@@ -23,6 +23,10 @@ __swift_node:
 
 __swift_buckets: "{{ topology_buckets + [{'name': 'backups'}] }}"
 __swift_admin_key: "{{ ('admin:' ~ swift_secret) | hash('sha256') }}"
+# While secrets are rotated: the other key that each bucket accepts.
+__swift_other_secrets: "{{ (swift_secret | freehold.platform.valid_passwords(topology_rotation))[1:] }}"
+__swift_other_keys: >-
+  {{ topology_buckets | freehold.platform.bucket_keys(__swift_other_secrets[0]) if __swift_other_secrets else {} }}
 
 __swift_names: "{{ topology_buckets | map(attribute='name') | map('string') }}"
 __swift_bad_names: "{{ __swift_names | reject('match', '[a-z0-9][a-z0-9-]{1,61}[a-z0-9]\\Z') }}"

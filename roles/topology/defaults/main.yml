@@ -216,11 +216,7 @@ topology_buckets: [{name: pictures, public: true, quota_mb: 1024}]
 
 # Secret key of each bucket. Its access key is `NAME:freehold`.
 topology_bucket_keys: >-
-  {%- set keys = {} -%}
-  {%- for name in topology_buckets | map(attribute='name') | map('string') + ['backups'] -%}
-  {%- set _ = keys.update({name: ((name ~ ':' ~ swift_secret | default('')) | hash('sha256'))[:40]}) -%}
-  {%- endfor -%}
-  {{ keys }}
+  {{ topology_buckets | freehold.platform.bucket_keys(swift_secret | default('')) }}
 
 # Hosts that store the buckets: those of PostgreSQL without its read replicas. None, if `swift_secret` is not set or
 # `topology_ports` lacks the ports.

@@ -562,11 +562,7 @@ argument_specs:
           Secret key of each bucket. Its access key is C(NAME:freehold).
         type: dict
         default: >-
-          {%- set keys = {} -%}
-          {%- for name in topology_buckets | map(attribute='name') | map('string') + ['backups'] -%}
-          {%- set _ = keys.update({name: ((name ~ ':' ~ swift_secret | default('')) | hash('sha256'))[:40]}) -%}
-          {%- endfor -%}
-          {{ keys }}
+          {{ topology_buckets | freehold.platform.bucket_keys(swift_secret | default('')) }}
       topology_storage_hosts:
         description: >-
           Hosts that store the buckets: those of PostgreSQL without its read replicas. None, if C(swift_secret) is not
