@@ -177,16 +177,24 @@ def _prepare(inventory: str) -> None:
             is_usual=False,
             help="`rotate` replaces the passwords and keys while users work. Run it again after an interruption.",
         ),
+        Option(
+            ["--confirm"],
+            envvar="CONFIRM",
+            default="",
+            example="CODE",
+            is_usual=False,
+            help="Code of the new recovery sheet, which `rotate` writes first if the backups have a second place.",
+        ),
         maintenance_commands.DOWNTIME,
         INVENTORY,
     ],
 )
-def _secrets(inventory: str, action: str, downtime: bool) -> None:
+def _secrets(inventory: str, action: str, confirm: str, downtime: bool) -> None:
     """Add missing secrets. For an inventory with a vault, print new ones for you to add."""
     from freehold import rotation, secrets
 
     if action:
-        rotation.rotate(inventory, downtime=downtime)
+        rotation.rotate(inventory, confirm, downtime=downtime)
     elif file := secrets.file(inventory):
         made = secrets.generate(file)
         notes.print(f"{paths.short(file)}: {', '.join(made) + ' added' if made else 'complete'}", markup=False)

@@ -64,10 +64,14 @@ class Sheet:
             file.write(f"{HEAD}{yaml.safe_dump(asdict(self))}code: {self.code}\n")
         return state / FILE
 
-    def confirm(self, state: Path, code: str) -> None:
-        """Record that the user has this sheet, and delete its file: it would open the vault for anybody."""
+    def check(self, code: str) -> None:
+        """Raise WrongValueError unless a code is that of this sheet."""
         if code.strip().lower() != self.code:
             raise WrongValueError("confirm", f"must be the code in the last line of the current sheet (it is {code})")
+
+    def confirm(self, state: Path, code: str) -> None:
+        """Record that the user has this sheet, and delete its file: it would open the vault for anybody."""
+        self.check(code)
         (state / CONFIRMED).write_text(self.code, encoding="ascii")
         (state / FILE).unlink(missing_ok=True)
 

@@ -5,17 +5,22 @@ See docs/decisions/0041-rotation-in-three-steps.md.
 
 from __future__ import annotations
 
+import shutil
 from collections.abc import Mapping
+from pathlib import Path
 from typing import Any
 
-from freehold import paths, playbooks, secrets, up
+from freehold import paths, playbooks, recovery_sheet, secrets, up
 from freehold.command import hint
 from freehold.errors import UserError
 from freehold.locks import locked
 from freehold.progress import console
+from freehold.recovery_sheet import Sheet
 from freehold.vault import Vault
 
 VARIABLE = "topology_rotation"
+# In the state folder: has the recovery sheet that waits for its confirmation.
+NEXT = "rotation"
 STEPS = {
     "accept": "servers accept the old and the new secrets",
     "switch": "clients use the new secrets",
@@ -47,11 +52,13 @@ OTHERS = {
 }
 # Stored data and order IDs need the old keys for good. This one is only a login.
 TEMPORARY = "orders_oidc_client_secret_other"
-# A database that is restored to an earlier time has an earlier secret.
-ADMIN, EARLIER_ADMINS = "keycloak_admin_secret", "keycloak_admin_secrets_previous"
+PASSPHRASE = "backup_passphrase"  # noqa: S105  (the name of a variable)
+# Lists of earlier values, the newest first. A database that is restored to an earlier time has an earlier secret of
+# Keycloak, and the key of existing backups comes from the first passphrase.
+EARLIER = {"keycloak_admin_secret": "keycloak_admin_secrets_previous", PASSPHRASE: "backup_passphrases_previous"}
 # No request of a user needs these for a new connection.
 AT_ONCE = (
-    ADMIN,
+    *EARLIER,
     "etcd_root_password",
     "grafana_oidc_client_secret",
     "haproxy_acme_account_secret",
@@ -72,7 +79,6 @@ WAYS = {
 }
 KEPT = {
     "alertmanager_smtp_password": "your mail provider issues it",
-    "backup_passphrase": "existing backups are encrypted with it",
     "grafana_admin_password": "change it in Grafana",
     "grafana_secret_key": "Grafana's database is encrypted with it",
     "keepalived_claim_token": "your provider issues it",
@@ -95,20 +101,22 @@ def changes(step: str, values: Mapping[str, Any], plan: Mapping[str, Mapping[str
         if name in OTHERS:
             earlier = [key for key in _lines(values.get(OTHERS[name], "")) if key not in (used.strip(), other.strip())]
             found[OTHERS[name]] = "\n".join([other, *earlier])
-        if name == ADMIN and step == "accept":
-            found[EARLIER_ADMINS] = [other, *values.get(EARLIER_ADMINS, [])]
+        if name in EARLIER and step == "accept":
+            found[EARLIER[name]] = [other, *values.get(EARLIER[name], [])]
     return found
 
 
 def _plan(inventory: str, vault: Vault) -> tuple[dict[str, dict[str, str]], dict[str, str]]:
     """Return the secrets to replace, and why each of the others stays."""
-    names = (*WAYS, *KEPT, *OTHERS.values(), "topology_services")
+    names = (*WAYS, *KEPT, *OTHERS.values(), *EARLIER.values(), "topology_services")
     hosts = list(playbooks.variables(inventory, "all", *names).values())
     services = hosts[0]["topology_services"]
     new, plan = secrets.made_up(), {}
     kept = {name: why for name, why in KEPT.items() if hosts[0][name]}
 
     def is_in_vault(name: str) -> bool:
+        if name in EARLIER.values():
+            return all(list(map(str, host[name])) == vault.values.get(name, []) for host in hosts)
         return all(str(host[name]) == vault.values.get(name, "") for host in hosts)
 
     for name, way in WAYS.items():
@@ -116,7 +124,7 @@ def _plan(inventory: str, vault: Vault) -> tuple[dict[str, dict[str, str]], dict
         if not any(host[name] for host in hosts):
             continue
         one = {"old": str(hosts[0][name]), "new": new[name], "way": way}
-        if not (is_in_vault(name) and is_in_vault(OTHERS.get(name, name))):
+        if not (is_in_vault(name) and is_in_vault((OTHERS | EARLIER).get(name, name))):
             kept[name] = f"its value is not written in {paths.short(vault.file)}"
         elif own := [user for user in users if user not in up.ORDER_SERVICES]:
             kept[name] = f"your service {own[0]} uses it"
@@ -135,7 +143,27 @@ def _logs_in_as_spare(inventory: str, services: list[dict[str, Any]], name: str,
     return all(now["settings"] != then["settings"] for now, then in pairs if name in now["secrets"])
 
 
-def _begin(inventory: str) -> None:
+def _next_sheet(inventory: str, folder: Path, passphrase: str, code: str) -> Sheet | None:
+    """Return the recovery sheet for a new passphrase once the user has it; None without a second place."""
+    variables = next(iter(playbooks.variables(inventory, "all[0]", *recovery_sheet.VARIABLES).values()))
+    if not variables["backup_offsite"]:
+        return None
+    if (folder / recovery_sheet.FILE).exists():  # the user may have copied it
+        passphrase = Sheet.read(folder / recovery_sheet.FILE).passphrase
+    sheet = Sheet.of(inventory, variables | {PASSPHRASE: passphrase})
+    folder.mkdir(mode=0o700, parents=True, exist_ok=True)
+    file = sheet.write(folder)
+    if not code:
+        raise UserError(
+            f"No secret is replaced yet, because the backups will need a new recovery sheet. Copy {paths.short(file)} "
+            "to a safe place, next to the previous sheet. Then run, with the code in its last line: "
+            f"{hint('secrets', action='rotate', confirm='CODE', inventory=inventory)}"
+        )
+    sheet.check(code)
+    return sheet
+
+
+def _begin(inventory: str, code: str) -> None:
     """Write the first step into the vault."""
     vault = Vault(inventory)
     plan, kept = _plan(inventory, vault)
@@ -143,18 +171,24 @@ def _begin(inventory: str) -> None:
         console.print(f"{name} stays: {why}.", markup=False)
     if not plan:
         raise UserError(f"{paths.short(vault.file)} has no secret that can be replaced.")
+    state, sheet = up.Run(inventory, 0.0).state, None
+    if PASSPHRASE in plan and (sheet := _next_sheet(inventory, state / NEXT, plan[PASSPHRASE]["new"], code)):
+        plan[PASSPHRASE]["new"] = sheet.passphrase
     # Hosts must have the old secrets of the vault, and all must answer.
     up.play(inventory, "site")
     if (now := Vault(inventory)).values != vault.values:
         raise UserError(f"{paths.short(vault.file)} was changed meanwhile. No secret is replaced yet: start again.")
     now.change(changes(next(iter(STEPS)), now.values, plan))
+    if sheet:
+        sheet.confirm(state, code)
+    shutil.rmtree(state / NEXT, ignore_errors=True)
 
 
-def _steps(inventory: str, *, downtime: bool) -> Vault:
+def _steps(inventory: str, code: str, *, downtime: bool) -> Vault:
     """Do the steps that remain, and return the vault."""
     steps = list(STEPS)
     if not (was_interrupted := bool(Vault(inventory).values.get(VARIABLE))):
-        _begin(inventory)
+        _begin(inventory, code)
     vault = Vault(inventory)
     while rotation := vault.values.get(VARIABLE):
         if not isinstance(rotation, dict) or rotation.get("step") not in steps:
@@ -172,10 +206,10 @@ def _steps(inventory: str, *, downtime: bool) -> Vault:
     return vault
 
 
-def rotate(inventory: str, *, downtime: bool = False) -> None:
-    """Begin a rotation, or continue the one in the vault."""
+def rotate(inventory: str, code: str = "", *, downtime: bool = False) -> None:
+    """Begin a rotation, or continue the one in the vault. `code` is that of the new recovery sheet."""
     with locked(up.Run(inventory, 0.0).state / "locks" / "rotation"):
-        vault = _steps(inventory, downtime=downtime)
+        vault = _steps(inventory, code, downtime=downtime)
     console.print(
         f"The new secrets are in {paths.short(vault.file)}. Give it to the other operators, and save it: "
         f"{hint('backup', inventory=inventory)}",

@@ -10,7 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from freehold import rotation, up
+from freehold import controller_state, rotation, up
+from freehold.errors import UserError
 from freehold.vault import Vault
 from tests.drills.conftest import SKUS, Drill
 from tests.support import buckets, deploys, health, images, logins, logs, packages, people, watch
@@ -159,7 +160,8 @@ def test_replace_ca(site: Site, drill: Drill) -> None:
 @pytest.mark.slow("twenty minutes", "secrets")
 def test_secrets(site: Site, drill: Drill) -> None:
     """All passwords and keys are replaced, while people log in."""
-    old = Vault(site.inventory).values
+    freehold("backup", seconds=LONG_SECONDS)
+    old, began = Vault(site.inventory).values, time.time() + 1
     address = {"lines": ["1 Main Street"], "postal_code": "12345", "city": "Springfield", "country": "US"}
     profile, user = {"name": "Ada Byron", "address": address}, people.new_user()
     assert set(logins.accepted(site, old)) == set(logins.CHECKS)
@@ -186,6 +188,13 @@ def test_secrets(site: Site, drill: Drill) -> None:
     search = "sudo grep -rlFf - /etc /var/lib/rabbitmq/.erlang.cookie || test $? = 1"
     left = site.ask_all(site.addresses, search, "\n".join([*gone, "orders_rotation", "patroni_rotation"]))
     assert left == dict.fromkeys(site.addresses, "")
+    # The backups from before are still readable, and the old passphrase opens none of the new secrets.
+    freehold("backup", "--test", seconds=LONG_SECONDS)
+    assert json.loads(freehold("backups", "--json"))["places"]["buckets"]["backups"][0]["time"] < began
+    state = site.ask(site.primary(), "sudo cat /var/lib/freehold-backup/controller")
+    assert controller_state.decrypt(state, new["backup_passphrase"])["state"]
+    with pytest.raises(UserError):
+        controller_state.decrypt(state, old["backup_passphrase"])
     # Standbys use the new password only when they connect again.
     site.ask(site.primary(), "sudo -u postgres psql", "SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
     works(site)

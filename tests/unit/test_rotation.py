@@ -9,9 +9,10 @@ from pathlib import Path
 import pytest
 import yaml
 
-from freehold import paths, playbooks, rotation, secrets, specs, up
-from freehold.errors import UserError
+from freehold import paths, playbooks, recovery_sheet, rotation, secrets, specs, up
+from freehold.errors import UserError, WrongValueError
 from freehold.progress import CommandError
+from freehold.recovery_sheet import Sheet
 from freehold.vault import Vault, changed
 
 ROOT = paths.HOME
@@ -99,11 +100,33 @@ def test_an_interrupted_rotation_continues_and_a_second_one_keeps_the_keys_of_st
     assert third.keys() - first.keys() == {
         "orders_field_keys_other",
         "orders_hmac_key_previous",
-        rotation.EARLIER_ADMINS,
+        *rotation.EARLIER.values(),
     }
+    for key, earlier in rotation.EARLIER.items():
+        assert third[earlier] == [second[key], first[key]]
     for key in ("orders_field_key", "orders_hmac_key"):
         assert third[rotation.OTHERS[key]].split() == [second[key], first[key]]
     assert (inventory / "vault.yml").read_bytes().startswith(b"$ANSIBLE_VAULT")
+
+
+def test_the_passphrase_changes_only_after_the_user_has_its_sheet(
+    inventory: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Otherwise nobody could open the backups after a disaster."""
+    place = {"url": "https://example.org/bucket", "access_key": "a", "secret_key": "b"}
+    (inventory / "zz.yml").write_text(yaml.safe_dump({"backup_offsite": place}), encoding="utf-8")
+    monkeypatch.setattr(up, "play", lambda *_: None)
+    before, file = Vault(NAME).values, up.Run(NAME, 0).state / rotation.NEXT / recovery_sheet.FILE
+    with pytest.raises(UserError, match="No secret is replaced yet"):
+        rotation.rotate(NAME)
+    copied = Sheet.read(file)
+    with pytest.raises(WrongValueError):
+        rotation.rotate(NAME, Sheet(NAME, before[rotation.PASSPHRASE], place).code)
+    assert Vault(NAME).values == before
+    rotation.rotate(NAME, copied.code)
+    assert Vault(NAME).values[rotation.PASSPHRASE] == copied.passphrase != before[rotation.PASSPHRASE]
+    assert not recovery_sheet.gap(next(iter(playbooks.variables(NAME, "all[0]", *recovery_sheet.VARIABLES).values())))
+    assert not file.exists()
 
 
 def test_an_edit_of_the_vault_before_the_first_step_is_kept(inventory: Path, monkeypatch: pytest.MonkeyPatch) -> None:

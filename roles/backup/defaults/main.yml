@@ -7,3 +7,4 @@ backup_test_hour: 3
 backup_wal_queue_mb: 1024
 
 backup_passphrase: ""
+backup_passphrases_previous: []

@@ -37,7 +37,14 @@ argument_specs:
         type: int
         default: 1024
       backup_passphrase:
-        description: Passphrase that encrypts the backups. Existing backups cannot be read with another one.
+        description: Passphrase that encrypts the backups. Change it with C(freehold secrets rotate).
         type: str
         no_log: true
         default: ""
+      backup_passphrases_previous:
+        description: >-
+          Earlier values of C(backup_passphrase), the newest first, for the vault. Never remove the last one, because
+          the key of all backups comes from it.
+        type: list
+        elements: str
+        default: []

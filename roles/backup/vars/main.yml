@@ -12,8 +12,9 @@ __backup_has_database: "{{ inventory_hostname in topology_backup_hosts }}"
 __backup_is_here: "{{ __backup_has_database or (topology_backup_hosts | length > 0 and 'registry' in group_names) }}"
 __backup_is_first: "{{ [inventory_hostname] == topology_backup_hosts[:1] }}"
 
-# Hosts get only this key. The passphrase itself also opens the controller's state, with the key of the CA.
-__backup_key: "{{ ('hosts:' ~ backup_passphrase) | hash('sha256') }}"
+# Hosts get only this key. It comes from the first passphrase, because pgBackRest cannot change it. The current
+# passphrase opens the controller's state, with the vault and the key of the CA.
+__backup_key: "{{ ('hosts:' ~ ([backup_passphrase] + backup_passphrases_previous) | last) | hash('sha256') }}"
 __backup_storage:
   url: "https://localhost:{{ topology_ports.storage }}/backups"
   access_key: backups:freehold
