@@ -1,6 +1,10 @@
 ---
 # Leaves an encrypted copy of the controller's state on the data hosts, as site.yml does. `freehold backup` runs this
 # before each backup, and reports hosts that do not answer.
+# With an outdated vault, the current recovery sheet would not open the newest backup.
+- name: Wait for other operators
+  import_playbook: turn.yml
+
 - name: Prepare a backup
   hosts: postgres
   become: true

@@ -14,6 +14,7 @@
         hosts: "{{ groups['etcd'] | default([]) | sort }}"
         folder: "{{ topology_state_dir }}"
         passphrase: "{{ backup_passphrase | default('') }}"
+        earlier_passphrases: "{{ backup_passphrases_previous | default([]) }}"
         ca_file: "{{ topology_ca_file | default(topology_pki_dir | default('/etc/freehold/pki') ~ '/ca.crt') }}"
         new_authority: "{{ new_authority | default(false) }}"
       when: not ansible_check_mode and topology_state_dir | default('') | length > 0

@@ -67,6 +67,12 @@ class SharedState:
         copy = self._open(line)
         return copy is not None and copy["version"] > self._record()["version"]
 
+    def is_shut_out(self, copies: Iterable[str], earlier_passphrases: list[str]) -> bool:
+        """Return whether the hosts have copies, and all are encrypted with a passphrase that this controller lacks."""
+        lines = set(filter(None, copies))
+        readers = [SharedState(self.folder, one) for one in (self.passphrase, *earlier_passphrases)]
+        return bool(self.passphrase and lines) and not any(one._open(line) for one in readers for line in lines)
+
     def has_changed(self) -> bool:
         """Return whether a file differs from the last shared version."""
         return bool(self.passphrase) and _digest(self._files()) != self._record()["digest"]

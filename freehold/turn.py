@@ -29,6 +29,11 @@ ANSWER_SECONDS, POLL_SECONDS = 20, 0.1
 # ssh takes the first value of an option. A shared connection would end with Ansible's.
 OPTIONS = ("BatchMode=yes", "ControlPath=none", "ConnectTimeout=5", "ServerAliveInterval=5", "ServerAliveCountMax=3")
 MARK = "freehold-turn"
+OUTDATED = (
+    "The hosts have another backup_passphrase than your vault. If somebody has replaced the secrets, get the new "
+    "vault: yours would bring the old ones back. If you changed it, add the old value to backup_passphrases_previous "
+    "(docs/how-to/certificates-and-secrets.md)."
+)
 ON_HOST = rf"""
 umask 077
 lock=/run/freehold-turn copy=/var/lib/freehold/shared-state
@@ -53,6 +58,7 @@ class Order:
     playbook: int  # its process
     folder: str
     passphrase: str
+    earlier_passphrases: list[str]
     ca_file: str
     new_authority: bool
 
@@ -174,8 +180,11 @@ class Turn:
         """Return why this controller must not change the hosts, or nothing."""
         trusting = {lock.host: lock.authorities for lock in self._locks if lock.is_mine and lock.authorities}
         own = self._state.authorities()
-        if self._order.new_authority or not trusting or any(own & trusted for trusted in trusting.values()):
+        if self._order.new_authority or not trusting:
             return ""
+        if any(own & trusted for trusted in trusting.values()):
+            copies = [lock.copy for lock in self._locks if lock.is_mine]
+            return OUTDATED if self._state.is_shut_out(copies, self._order.earlier_passphrases) else ""
         return (
             f"The certificate authority of {', '.join(trusting)} is not in {self._state.folder}/pki, and the hosts "
             "have no copy that backup_passphrase opens. A new authority would interrupt all services. Check that the "

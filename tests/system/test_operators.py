@@ -79,3 +79,11 @@ def test_a_controller_without_the_authority_changes_nothing(site: Site, tmp_path
     assert "copy the folder from the controller that installed them" in " ".join(printed.split())
     assert not any(seen.ok for seen in recap.values())
     assert not (tmp_path / "pki").exists()
+
+
+def test_an_outdated_vault_changes_nothing(site: Site) -> None:
+    """It would undo a rotation of the secrets."""
+    given = {"backup_passphrase": "from before the last rotation", "backup_passphrases_previous": []}
+    recap, _, printed = deploys.converge("-e", json.dumps(given), "--limit", site.groups["data"][0])
+    assert "get the new vault" in " ".join(printed.split())
+    assert not any(seen.ok for seen in recap.values())

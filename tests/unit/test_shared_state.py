@@ -62,3 +62,11 @@ def test_only_the_passphrase_opens_a_copy(tmp_path: Path, passphrase: str) -> No
     """Hosts do not have it, so they can neither read a copy nor forge one."""
     copy = controller(tmp_path / "one", "key").copy()
     assert controller(tmp_path / "other", passphrase=passphrase).take([copy, "damaged"]) == []
+
+
+def test_an_outdated_passphrase_is_noticed_and_a_new_one_is_accepted(tmp_path: Path) -> None:
+    """The controller that rotates finds the copies from before. New hosts have none."""
+    old, new = controller(tmp_path / "old", "key"), controller(tmp_path / "new", "key", "a new passphrase")
+    assert old.is_shut_out([new.copy(), ""], [])
+    assert not new.is_shut_out([old.copy()], [PASSPHRASE])
+    assert not old.is_shut_out(["", ""], [])

@@ -33,11 +33,12 @@ description:
     not answer are left out.
   - Updates the certificate authority and the record of added hosts in C(folder) from the hosts' encrypted copy, and
     gives the hosts each later change. Read the inventory again afterwards.
-  - Fails if the hosts trust only authorities that C(folder) lacks.
+  - Fails if the hosts trust only authorities that C(folder) lacks, or if none of the passphrases opens their copy.
 options:
   hosts: {description: Hosts that keep the lock and the copy., type: list, elements: str, required: true}
   folder: {description: The state folder., type: path, required: true}
   passphrase: {description: "Passphrase of the copy. If it is empty, there is no copy.", type: str, default: ""}
+  earlier_passphrases: {description: Those before a rotation., type: list, elements: str, default: []}
   ca_file: {description: File with the authorities that a host trusts., type: str, required: true}
   new_authority: {description: Whether to continue without the hosts' authority., type: bool, default: false}
 """
@@ -57,6 +58,7 @@ class ActionModule(ActionBase):
                 "hosts": {"type": "list", "elements": "str", "required": True},
                 "folder": {"type": "path", "required": True},
                 "passphrase": {"type": "str", "default": "", "no_log": True},
+                "earlier_passphrases": {"type": "list", "elements": "str", "default": [], "no_log": True},
                 "ca_file": {"type": "str", "required": True},
                 "new_authority": {"type": "bool", "default": False},
             }
@@ -70,6 +72,7 @@ class ActionModule(ActionBase):
             playbook=process,
             folder=os.path.normpath(arguments["folder"]),
             passphrase=arguments["passphrase"],
+            earlier_passphrases=arguments["earlier_passphrases"],
             ca_file=arguments["ca_file"],
             new_authority=arguments["new_authority"],
         )

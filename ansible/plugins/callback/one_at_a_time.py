@@ -34,6 +34,7 @@ requirements: []
 CHANGING = {
     "aws.yml",
     "aws_destroy.yml",
+    "backup.yml",
     "deploy.yml",
     "replace_ca.yml",
     "restore.yml",
