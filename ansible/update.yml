@@ -7,8 +7,8 @@
 # - `install=false`: no packages, only restarts
 # - `until`: start no further host after this time, in seconds since 1970
 # - `downtime=true`: also stop a host whose work no other host can take over
-# - `drain=HOST`: install nothing, but drain this host and leave its services stopped. The next run brings it back.
-#   With an empty name, that is all it does.
+# - `drain=HOST`: install nothing, but drain this host and leave its services stopped. Other runs are then refused,
+#   until one with an empty name brings the host back.
 - name: Wait for other operators
   import_playbook: turn.yml
 
@@ -55,6 +55,13 @@
         request: "{{ request | default('') }}"
         install: "{{ install | default(true) if drain is undefined else false }}"
       register: __update_found
+
+    # Its operator may still work on it.
+    - name: Check that this host is not drained
+      freehold.platform.preflight:
+        rules:
+          - that: not __update_found.drained or drain | default(none) in ['', inventory_hostname]
+            msg: "{{ inventory_hostname }} is drained. When your work on it is done, run `freehold resume`."
 
     - name: Decide what to do on this host
       ansible.builtin.set_fact:
@@ -156,6 +163,7 @@
     - name: Download the packages
       freehold.platform.host_update:
         state: prepared
+        drain: "{{ drain is defined }}"
         packages: "{{ __update_plan.packages }}"
         units: "{{ __update_units }}"
 

@@ -45,7 +45,7 @@ def describe(plan: dict[str, Any]) -> str:
     names = sorted(plan["packages"])
     more = f" and {len(names) - NAMED_PACKAGES} more" if len(names) > NAMED_PACKAGES else ""
     parts = [
-        "bring back after a drain or an interrupted update" if plan["unfinished"] else "",
+        "bring back after an interrupted update" if plan["unfinished"] else "",
         f"update {', '.join(names[:NAMED_PACKAGES])}{more}" if names else "",
         f"restart, because {' and '.join(plan['reasons'])}" if plan["reasons"] else "",
         *(f"{name} waits: {why}" for name, why in plan["held"].items()),

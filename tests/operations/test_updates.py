@@ -145,3 +145,17 @@ def test_a_drained_host_stays_stopped_until_it_is_resumed(site: Site) -> None:
     freehold("resume", seconds=LONG_SECONDS)
     health.wait_until_whole(site)
     assert site.ask_all(others, started) == before
+
+
+@SLOW
+def test_a_drained_host_stays_out_until_it_is_resumed(site: Site) -> None:
+    """A scheduled update must not start a host on which somebody works."""
+    host, other = sorted(site.groups["data"], key=site.primary().__eq__)[:2]
+    freehold("drain", host, seconds=LONG_SECONDS)
+    try:
+        for words in (["update"], ["drain", other]):
+            assert f"{host} is drained" in " ".join(fails(*words).split())
+        assert site.ask(host, "systemctl show --property=ActiveState --value etcd").strip() == "inactive"
+    finally:
+        freehold("resume", seconds=LONG_SECONDS)
+    freehold("update", "--check")

@@ -35,6 +35,7 @@ options:
   state: {type: str, choices: [looked, prepared, installed, started, finished], required: true}
   request: {description: What to do even if no update needs it., type: str, choices: ["", restart, reboot]}
   install: {description: Whether to look for packages., type: bool, default: true}
+  drain: {description: Whether the host stays out of service afterwards., type: bool, default: false}
   packages: {description: Version of each package to install., type: dict}
   units:
     description: Patterns of units, in lists. The units of a list are stopped together, one list after the other.
@@ -47,9 +48,12 @@ packages: {description: "Pending packages, each with C(installed), C(version), C
 versions: {description: Installed versions of the packages that depend on those of other hosts., type: dict}
 reasons: {description: Why the host must restart. After C(installed), why it must reboot., type: list}
 unfinished: {description: Whether an earlier update of this host was interrupted., type: bool}
+drained: {description: Whether an operator has taken this host out of service., type: bool}
 """
 
 INSTALLATION = "freehold-update.service"
+# Exists from a drain until the host is back.
+DRAINED = Path(UNFINISHED).with_name("drained")
 METRICS = "host-updates.service"
 LOCK_SECONDS = 900
 APT = ["apt-get", "--yes", "--quiet", f"--option=DPkg::Lock::Timeout={LOCK_SECONDS}"]
@@ -80,6 +84,7 @@ class Host:
             "versions": dict(line.split() for line in shown.splitlines() if len(line.split()) == 2),
             "reasons": list(dict.fromkeys(restart_reasons() + [f"a {request} was requested"] * bool(request))),
             "unfinished": os.path.exists(UNFINISHED),
+            "drained": DRAINED.exists(),
         }
 
     def _download_lists(self) -> None:
@@ -110,6 +115,8 @@ class Host:
             file.flush()
             os.fsync(file.fileno())
         os.replace(f"{UNFINISHED}.new", UNFINISHED)
+        if self._parameters["drain"]:
+            DRAINED.touch()
         return {"changed": True}
 
     def installed(self) -> dict[str, Any]:
@@ -145,6 +152,7 @@ class Host:
         wanted = [unit for unit in self._recorded() if not unit.startswith("svc-")]
         if missing := sorted(set(wanted) - set(self._running(wanted, "active"))):
             raise OSError(f"{', '.join(missing)} ran before the update, and does not now. See: systemctl status UNIT")
+        DRAINED.unlink(missing_ok=True)
         Path(UNFINISHED).unlink(missing_ok=True)
         self._module.run_command(["systemctl", "start", "--no-block", METRICS])
         return {"changed": True}
@@ -196,6 +204,7 @@ def main() -> None:
             "state": {"type": "str", "choices": list(STATES), "required": True},
             "request": {"type": "str", "choices": ["", "restart", "reboot"], "default": ""},
             "install": {"type": "bool", "default": True},
+            "drain": {"type": "bool", "default": False},
             "packages": {"type": "dict", "default": {}},
             "units": {"type": "list", "elements": "list", "default": []},
         },
