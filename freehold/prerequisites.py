@@ -15,6 +15,8 @@ from freehold.progress import Phase
 
 # Program or file -> Debian's package, for what each part of the work needs.
 LINT = {
+    "gpg": "gpg",
+    "gpg-agent": "gpg-agent",
     "shellcheck": "shellcheck",
     "ssh": "openssh-client",
     "vagrant": "vagrant",

@@ -1,5 +1,6 @@
 ---
 base_ntp_servers: []
+base_apt_sources: []
 base_journal_max_mb: 256
 base_ssh_settings: {}
 base_rollback_seconds: 60

@@ -9,6 +9,31 @@ argument_specs:
         type: list
         elements: str
         default: []
+      base_apt_sources:
+        description: >-
+          Sources of packages in addition to Debian's, for a newer PostgreSQL or RabbitMQ. A source replaces only those
+          of Debian's packages that it names.
+        type: list
+        elements: dict
+        default: []
+        options:
+          url:
+            description: Address of the apt repository. Its component C(main) is used.
+            type: str
+            required: true
+          suite:
+            description: Name of the suite, such as C(trixie) or C(trixie-pgdg).
+            type: str
+            required: true
+          key:
+            description: The public PGP key that signs it, as text, or the path of a keyring on the hosts.
+            type: str
+            required: true
+          packages:
+            description: Packages to take from it, as C(NAME) or C(NAME=VERSION). C(*) stands for any text.
+            type: list
+            elements: str
+            default: []
       base_journal_max_mb:
         description: Maximum disk space for the journal of a host, in MiB. The oldest entries are deleted first.
         type: int
