@@ -17,4 +17,6 @@
   ansible.builtin.systemd_service:
     name: prometheus-postgres-exporter
     state: restarted
-  when: not (ansible_check_mode and __patroni_installed is changed)
+  when:
+    - __patroni_files.changed_files | select('search', 'exporter') | length > 0
+    - not (ansible_check_mode and __patroni_installed is changed)

@@ -13,7 +13,7 @@
     gather_subset: ["!all", "!min", mounts]
   when: ansible_facts['mounts'] is not defined
 
-- name: Configure Patroni
+- name: Configure Patroni, the PostgreSQL exporter and the timer that repairs standbys
   freehold.platform.config_files:
     directories:
       - {path: "{{ __patroni_config_dir }}", group: postgres, mode: "0750"}
@@ -24,17 +24,12 @@
         group: postgres
         mode: "0640"
         secret: true
-  register: __patroni_files
-
-- name: Configure the PostgreSQL exporter and the timer that repairs standbys
-  freehold.platform.config_files:
-    files:
       - {src: exporter.j2, dest: /etc/default/prometheus-postgres-exporter}
       - {src: exporter.conf.j2, dest: /etc/systemd/system/prometheus-postgres-exporter.service.d/freehold.conf}
       - {copy: rejoin.py, dest: "{{ __patroni_rejoin_program }}", mode: "0755"}
       - {src: rejoin.service.j2, dest: /etc/systemd/system/patroni-rejoin.service}
       - {src: rejoin.timer.j2, dest: /etc/systemd/system/patroni-rejoin.timer}
-  register: __patroni_beside
+  register: __patroni_files
   notify: Restart the PostgreSQL exporter
 
 # All data hosts have the same data, so their disks fill at the same time. Deleting rows needs free space, too.

@@ -7,7 +7,7 @@
     enabled: true
     state: started
   loop: [prometheus-postgres-exporter.service, patroni-rejoin.timer]
-  when: not (ansible_check_mode and (__patroni_installed is changed or __patroni_beside is changed))
+  when: not (ansible_check_mode and (__patroni_installed is changed or __patroni_files is changed))
 
 # The module starts or reloads Patroni, creates or joins the cluster, and updates the cluster's settings, users and
 # databases.
@@ -15,7 +15,7 @@
   freehold.platform.patroni_member:
     state: present
     connection: "{{ __patroni_connection }}"
-    reload: "{{ __patroni_files is changed }}"
+    reload: "{{ __patroni_files.changed_files | select('match', __patroni_config_dir) | length > 0 }}"
     unit_changed: "{{ __patroni_unit is changed }}"
     may_found: "{{ inventory_hostname == __patroni_voters | last }}"
     initdb: "{{ __patroni_initdb }}"
