@@ -96,6 +96,9 @@
       loop: "{{ image_roles }}"
       loop_control:
         loop_var: image_role
+      vars:
+        # Builders have only Debian's sources. Hosts install another version later.
+        topology_postgres_version: 17
 
   post_tasks:
     - name: Create the image

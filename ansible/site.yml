@@ -75,6 +75,13 @@
   become: true
   any_errors_fatal: true
   gather_facts: false
+  pre_tasks:
+    # This role and the next would otherwise use a folder that does not have the data.
+    - name: Check that the databases have the inventory's version of PostgreSQL
+      freehold.platform.postgres_version:
+        state: matched
+        version: "{{ topology_postgres_version }}"
+      tags: [always]
   roles:
     - role: backup
   tasks:

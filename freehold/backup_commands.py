@@ -94,7 +94,7 @@ def _backups(inventory: str, as_json: bool) -> int:
             default="",
             example="copy",
             is_usual=False,
-            help="Only delete the copy (copy), or the data folders from before a restore in place (old).",
+            help="Only delete the copy (copy), or the data folders from before restores and upgrades (old).",
         ),
         CONFIRM,
         INVENTORY,

@@ -131,7 +131,7 @@ def show(inventory: str, *, as_json: bool) -> int:
     else:
         console.print(_table(places))
         for host, found in folders.items():
-            print(f"Restores have left on {host}: {', '.join(found)}")
+            print(f"Restores and upgrades have left on {host}: {', '.join(found)}")
         if gap:
             print(f"Backups are {gap}")
     problems = [

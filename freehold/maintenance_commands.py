@@ -94,4 +94,32 @@ def _replace_ca(inventory: str, pause: bool, downtime: bool) -> None:
     authority.replace(inventory, pause=pause, downtime=downtime)
 
 
-COMMANDS = (_update, _drain, _resume, _replace_ca)
+@click.command(
+    "upgrade-postgres",
+    cls=Command,
+    panel=PANEL,
+    params=[
+        Option(["--check"], envvar="CHECK", is_flag=True, help="Only install the packages and try it on the schemas."),
+        Option(
+            ["--abandon"],
+            envvar="ABANDON",
+            default="",
+            example="production",
+            is_usual=False,
+            help="Return to the data from before the upgrade, and lose later changes. Takes the environment's name.",
+        ),
+        INVENTORY,
+    ],
+)
+def _upgrade_postgres(inventory: str, check: bool, abandon: str) -> None:
+    """Convert the databases to the inventory's major version of PostgreSQL, a newer or an older one.
+
+    PostgreSQL stops meanwhile. After an interruption, run it again.
+    """
+    from freehold import up
+
+    up.play(inventory, "upgrade_postgres", variables={"trial": check, "abandon": abandon.strip()})
+    print("No check has failed." if check else "The databases have the version in topology_postgres_version.")
+
+
+COMMANDS = (_update, _drain, _resume, _replace_ca, _upgrade_postgres)

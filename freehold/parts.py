@@ -91,6 +91,10 @@ PARTS: dict[str, Part] = {
         _in_lab("rotation", "tests/drills", layout="three"),
     ),
     "secrets": Part("new passwords and keys during requests", _in_lab("secrets", "tests/drills", layout="three")),
+    "postgres": Part(
+        "the next major version of PostgreSQL, and the way back, during orders",
+        _in_lab("postgres", "tests/drills", layout="three"),
+    ),
     "updates": Part(
         "updates that fail, are interrupted or must not start", _in_lab("updates", "tests/operations", layout="three")
     ),

@@ -27,7 +27,6 @@ SPREAD = "/etc/valkey/spread.json"
 # Debian's package of each part, and the unit that its role enables. Hosts can have packages that they do not use.
 PARTS = {
     "etcd-server": "etcd.service",
-    "postgresql-17": "patroni.service",
     "patroni": "patroni.service",
     "pgbouncer": "pgbouncer.service",
     "valkey-server": "freehold-valkey.target",
@@ -177,8 +176,15 @@ def enabled() -> list[str]:
 
 def versions(started: list[str]) -> dict[str, str]:
     """Return the versions of the parts that run here, as their authors count them, by the units that start at boot."""
+    parts = dict(PARTS)
+    if os.path.exists(PATRONI):
+        # After an upgrade, a host has two major versions.
+        with open(PATRONI, encoding="utf-8") as file:
+            parts |= {
+                f"postgresql-{one}": "patroni.service" for one in re.findall(r"postgresql/(\d+)/bin", file.read())
+            }
     shown = subprocess.run(
-        ["dpkg-query", "--show", "--showformat", "${Package} ${db:Status-Status} ${Version}\n", *PARTS],
+        ["dpkg-query", "--show", "--showformat", "${Package} ${db:Status-Status} ${Version}\n", *parts],
         capture_output=True,
         text=True,
         check=False,
@@ -189,7 +195,7 @@ def versions(started: list[str]) -> dict[str, str]:
     return {
         name: version
         for name, version in installed.items()
-        if fnmatch.filter(started, PARTS.get(name, f"{name.replace('_', '-')}.service"))
+        if fnmatch.filter(started, parts.get(name, f"{name.replace('_', '-')}.service"))
     }
 
 

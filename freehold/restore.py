@@ -82,9 +82,9 @@ def in_place(inventory: str, to: float, place: str, confirm: str) -> None:
 
 
 def remove(inventory: str, what: str, confirm: str) -> None:
-    """Delete the copy, or the data folders from before restores."""
+    """Delete the copy, or the data folders from before restores and upgrades."""
     if what == "old":
-        confirmed(inventory, confirm, "This deletes the data that the databases had before each restore.")
+        confirmed(inventory, confirm, "This deletes the data that the databases had before each restore and upgrade.")
     backups = Backups(inventory)
     if errors := backups.ask(backups.hosts, f"remove-{what}")[1]:
         raise UserError("\n".join(errors))

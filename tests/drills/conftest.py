@@ -15,13 +15,13 @@ from tests.support.site import ROOT, Site
 
 REPORT = ROOT / "build" / "drills.json"
 SKUS = ("DRILL-1", "DRILL-2", "DRILL-3")
-RATE = 100.0
+RATE, ORDERS_SHARE = 100.0, 0.1
 CALM_SECONDS = 10
 # The goal. Hosts of a lab share their cores with the one that starts, so a machine may instead take some times as long
 # as it does without the drill. In a short drill, the pause of a switchover alone has more than 1 % of the requests.
 P99_MS, P99_TIMES, LONG_SECONDS = 250, 10, 120
 
-Drill = Callable[[str], AbstractContextManager[None]]
+Drill = Callable[..., AbstractContextManager[None]]
 
 
 @pytest.fixture
@@ -29,10 +29,11 @@ def drill(site: Site, mixed_rate: float) -> Drill:
     """Return what sends requests while a block works. None may fail, and the platform must be whole afterwards."""
 
     @contextmanager
-    def under_load(name: str) -> Iterator[None]:
+    def under_load(name: str, *, only_orders: bool = False) -> Iterator[None]:
         health.wait_until_whole(site)
         ledger.stock_up(site, SKUS)
-        load = Load(site, SKUS, rate=min(RATE, mixed_rate), name=f"drill-{name}", mixed=True)
+        rate = min(RATE, mixed_rate) * (ORDERS_SHARE if only_orders else 1)
+        load = Load(site, SKUS, rate=rate, name=f"drill-{name}", mixed=not only_orders)
         with load.running():
             time.sleep(CALM_SECONDS)
             began = time.monotonic()
@@ -52,6 +53,7 @@ def drill(site: Site, mixed_rate: float) -> Drill:
             "p99_ms": load.quantile_ms(0.99),
             "calm_p99_ms": calm_ms,
             "slowest_ms": load.quantile_ms(1),
+            "seconds_without_writes": round(ledger.outcome(site, load.name).longest_gap_seconds, 1),
         }
         known = json.loads(REPORT.read_text(encoding="utf-8")) if REPORT.exists() else {}
         REPORT.write_text(json.dumps(known | {name: facts}, indent=2) + "\n", encoding="utf-8")

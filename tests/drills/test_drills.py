@@ -6,6 +6,7 @@ import json
 import time
 import uuid
 from collections.abc import Mapping
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
@@ -14,7 +15,7 @@ from freehold import controller_state, rotation, up
 from freehold.errors import UserError
 from freehold.vault import Vault
 from tests.drills.conftest import SKUS, Drill
-from tests.support import buckets, deploys, health, images, logins, logs, packages, people, watch
+from tests.support import buckets, deploys, health, images, logins, logs, packages, people, postgres_versions, watch
 from tests.support.commands import freehold
 from tests.support.site import Site
 
@@ -198,3 +199,84 @@ def test_secrets(site: Site, drill: Drill) -> None:
     # Standbys use the new password only when they connect again.
     site.ask(site.primary(), "sudo -u postgres psql", "SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
     works(site)
+
+
+@pytest.mark.slow("fifteen minutes", "postgres")
+def test_upgrade_postgres(site: Site, drill: Drill) -> None:
+    """PostgreSQL goes to version 18 and back. The hosts keep libraries of Debian's next release.
+
+    Orders are accepted throughout. Requests that read the database fail while it is stopped, so none are sent.
+    """
+    old, new, user = postgres_versions.OLD, postgres_versions.NEW, people.new_user()
+    with people.browser(site) as browser:
+        assert people.sign_up(browser, user)
+    freehold("backup", seconds=LONG_SECONDS)
+    postgres_versions.add_source(site)
+    freehold("converge", seconds=LONG_SECONDS)
+    postgres_versions.choose(site, new)
+    assert f"topology_postgres_version must be {old}" in deploys.converge("--limit", site.groups["data"][0])[2]
+
+    # The column is gone in the new version.
+    site.sql("CREATE VIEW outdated AS SELECT attcacheoff FROM pg_attribute", "postgres")
+    postgres_versions.make_readable(site)
+    since = site.sql("SELECT pg_postmaster_start_time()")
+    with pytest.raises(AssertionError, match="attcacheoff"):
+        freehold("upgrade-postgres", seconds=LONG_SECONDS)
+    assert site.sql("SELECT pg_postmaster_start_time()") == since
+    site.sql("DROP VIEW outdated; CREATE TABLE IF NOT EXISTS was_old ()", "postgres")
+    before = datetime.now(UTC).isoformat(" ")
+
+    with (
+        postgres_versions.failing_conversion(site),
+        drill("upgrade-postgres-fails", only_orders=True),
+        pytest.raises(AssertionError, match="started again"),
+    ):
+        freehold("upgrade-postgres", seconds=LONG_SECONDS)
+    assert postgres_versions.running(site) == {old}
+
+    with drill("upgrade-postgres", only_orders=True):
+        freehold("upgrade-postgres", seconds=LONG_SECONDS)
+    assert postgres_versions.running(site) == {new}
+    works(site)
+    assert f"postgresql-{new}" in json.loads(freehold("status", "--json"))["hosts"][site.primary()]["versions"]
+    recap, _, printed = deploys.converge()
+    assert not any(seen.changed or seen.failed for seen in recap.values()), deploys.complaint(printed)
+    freehold("backup", "--test", seconds=LONG_SECONDS)
+    site.sql("DROP TABLE was_old; CREATE TABLE was_new AS SELECT 'kept'", "postgres")
+    freehold("restore", "--to", before, seconds=LONG_SECONDS)
+    site.ask(site.groups["data"][0], "sudo -u postgres psql --port 5433 -c 'TABLE was_old'")
+    freehold("restore", "--remove", "copy")
+    with pytest.raises(AssertionError, match="only be restored as a copy"):
+        freehold("restore", "--to", before, "--in-place", "--confirm", site.inventory)
+
+    postgres_versions.choose(site, old)
+    with drill("upgrade-postgres-back", only_orders=True):
+        freehold("upgrade-postgres", seconds=LONG_SECONDS)
+    assert postgres_versions.running(site) == {old}
+    assert site.sql("TABLE was_new; DROP TABLE was_new", "postgres") == [["kept"]]
+    with people.logging_in(site, user) as answers:
+        works(site)
+    assert answers
+    assert all(answers), answers
+    freehold("backup", "--test", seconds=LONG_SECONDS)
+    freehold("restore", "--remove", "old", "--confirm", site.inventory)
+    assert json.loads(freehold("backups", "--json"))["folders"] == {}
+
+
+@pytest.mark.slow("six minutes", "postgres")
+def test_abandon_postgres(site: Site, drill: Drill) -> None:
+    """PostgreSQL 18 does not start after the upgrade, and the data of version 17 returns."""
+    postgres_versions.add_source(site)
+    freehold("converge", seconds=LONG_SECONDS)
+    postgres_versions.choose(site, postgres_versions.NEW)
+    postgres_versions.make_readable(site)
+    with drill("abandon-postgres", only_orders=True):
+        postgres_versions.upgrade_without_a_start(site)
+        assert "has not ended" in deploys.converge("--tags", "certificates")[2]
+        postgres_versions.choose(site, postgres_versions.OLD)
+        with pytest.raises(AssertionError, match="or abandon it"):
+            freehold("upgrade-postgres")
+        freehold("upgrade-postgres", "--abandon", site.inventory, seconds=LONG_SECONDS)
+    assert postgres_versions.running(site) == {postgres_versions.OLD}
+    freehold("backup", "--test", seconds=LONG_SECONDS)
+    freehold("restore", "--remove", "old", "--confirm", site.inventory)

@@ -26,6 +26,8 @@ base:
     says: [address of data1 must be an IPv4 address, data1.example.com]
   - vars: {address: 192.0.2.49/24}
     says: [address of data1 must be an IPv4 address, 192.0.2.49/24]
+  - vars: {base_apt_sources: [{url: example.org, suite: a b, key: secret, packages: [a b]}]}
+    says: [url must be an address, suite must be one word, key must be the text, a package must be NAME]
   - vars: {base_ntp_servers: ntp.example.com}
     says: [base_ntp_servers must be a list, "[ntp.example.com]"]
 topology:
@@ -106,6 +108,8 @@ patroni:
     says: [patroni_rewind_password is empty]
   - vars: {patroni_etcd_password: ""}
     says: [patroni_etcd_password is empty]
+  - vars: {topology_postgres_version: 16}
+    says: [topology_postgres_version must be at least 17 (it is 16)]
   - vars: {patroni_ttl: 15}
     says: [patroni_ttl must be at least 20 (it is 15)]
   - vars: {patroni_retry_timeout: 12}

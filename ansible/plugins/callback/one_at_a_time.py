@@ -42,6 +42,7 @@ CHANGING = {
     "site.yml",
     "turn.yml",
     "update.yml",
+    "upgrade_postgres.yml",
 }
 
 

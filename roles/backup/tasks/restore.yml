@@ -8,6 +8,11 @@
       - that: groups['postgres'] | difference(ansible_play_hosts) | length == 0
         msg: A restore needs all hosts of the group postgres. One that kept its data could become the primary again.
 
+- name: Check that the databases have the inventory's version of PostgreSQL
+  freehold.platform.postgres_version:
+    state: matched
+    version: "{{ __backup_version }}"
+
 - name: Check that each host has room for the restored database
   ansible.builtin.command: "{{ __backup_program }} restore-check --to={{ to | float }} --place={{ place | quote }}"
   changed_when: false

@@ -1,11 +1,11 @@
 ---
 __backup_packages: [ca-certificates, curl, etcd-client, pgbackrest, rclone, zstd]
 __backup_program: /usr/local/sbin/freehold-backup
-__backup_modules: [__init__, __main__, files, host, instance, repository, restores, schedule]
+__backup_modules: [__init__, __main__, files, host, instance, repository, restores, schedule, upgrades]
 __backup_dir: /etc/freehold/backup
 __backup_state: /var/lib/freehold-backup
 __backup_queues: /var/lib/postgresql/wal-queues
-__backup_version: 17
+__backup_version: "{{ topology_postgres_version | int }}"
 __backup_data_dir: "/var/lib/postgresql/{{ __backup_version }}/main"
 
 __backup_has_database: "{{ inventory_hostname in topology_backup_hosts }}"

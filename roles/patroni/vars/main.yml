@@ -1,5 +1,5 @@
 ---
-__patroni_version: 17
+__patroni_version: "{{ topology_postgres_version | int }}"
 __patroni_packages:
   - "postgresql-{{ __patroni_version }}"
   - "postgresql-client-{{ __patroni_version }}"
@@ -178,6 +178,8 @@ __patroni_named: >-
 __patroni_local_names: [postgres, replicator, rewind, prometheus]
 __patroni_own_names: [postgres, replicator, rewind, pgbouncer, prometheus]
 __patroni_rules:
+  - that: __patroni_version | int >= 17
+    msg: "topology_postgres_version must be at least 17 (it is {{ topology_postgres_version }})."
   - that: __patroni_hosts | length > 0
     msg: "groups['postgres'] is empty or missing. Add the database hosts to it, usually three."
   - that: __patroni_hosts | length == 0 or __patroni_voters | length > 0
@@ -234,3 +236,43 @@ __patroni_rules:
     msg: >-
       patroni_users: the platform reserves the name {{ __patroni_names | intersect(__patroni_own_names) | sort
       | join(', ') }}. Choose another one.
+
+# For upgrade_check.yml.
+__patroni_all_found: >-
+  {{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__patroni_found'))) }}
+__patroni_other_hosts: >-
+  {{ __patroni_all_found | dict2items | rejectattr('value.data', 'in', [0, __patroni_version | int])
+     | map(attribute='key') | sort }}
+__patroni_same_hosts: >-
+  {{ __patroni_all_found | dict2items | selectattr('value.data', 'eq', __patroni_version | int)
+     | map(attribute='key') | sort }}
+__patroni_abandons: "{{ abandon | default('') | length > 0 }}"
+__patroni_upgrade_rules:
+  - that: not ansible_check_mode
+    msg: An upgrade cannot run with --check. For a trial, give -e trial=true.
+  - that: abandon | default('') in ['', inventory_dir | basename]
+    msg: "abandon must be the name of the environment, {{ inventory_dir | basename }} (it is {{ abandon | default }})."
+  - that: __patroni_abandons or not __patroni_other_hosts
+      or __patroni_hosts | difference(ansible_play_hosts) | length == 0
+    msg: A conversion needs all hosts of the group postgres. One that kept its data could become the primary again.
+  - that: not (__patroni_other_hosts and __patroni_same_hosts)
+    msg: >-
+      PostgreSQL {{ __patroni_version }} is on {{ __patroni_same_hosts | join(', ') }}, and another version on
+      {{ __patroni_other_hosts | join(', ') }}. Replace the hosts that `freehold status` does not show in the cluster
+      (docs/how-to/maintain-a-host.md).
+  - that: __patroni_abandons or __patroni_other_hosts | length > 0
+      or __patroni_all_found.values() | selectattr('is_ready') | length > 0
+    msg: >-
+      No host has data that can become PostgreSQL {{ __patroni_version }}. If an upgrade was interrupted, continue it
+      with its version, or abandon it (docs/how-to/postgresql-version.md).
+  - that: __patroni_abandons or __patroni_found.data in [0, __patroni_version | int]
+      or __patroni_found.data != __patroni_found.unfinished
+    msg: >-
+      The change to PostgreSQL {{ __patroni_found.unfinished }} has not ended. Continue it with that version, or abandon
+      it (docs/how-to/postgresql-version.md).
+  - that: not __patroni_abandons or not __patroni_all_found.values() | selectattr('is_ready')
+    msg: >-
+      There is nothing to abandon, because the hosts have the data of PostgreSQL {{ __patroni_version }} in its place.
+      Check topology_postgres_version, or run the command without that option.
+  - that: not __patroni_abandons or __patroni_all_found.values() | selectattr('earlier') | length > 0
+    msg: No host has data of PostgreSQL {{ __patroni_version }} from before an upgrade.

@@ -224,6 +224,10 @@ topology_storage_hosts: >-
   {{ groups['postgres'] | default([]) | difference(groups['replica'] | default([])) | sort
      if swift_secret | default('') and 'storage' in topology_ports else [] }}
 
+# Major version of PostgreSQL. After a change, run `freehold upgrade-postgres`. Debian 13 has only 17; others need
+# `base_apt_sources`.
+topology_postgres_version: 17
+
 # Hosts that can back up PostgreSQL. None, if there are no buckets or `backup_passphrase` is not set.
 topology_backup_hosts: "{{ topology_storage_hosts if backup_passphrase | default('') else [] }}"
 

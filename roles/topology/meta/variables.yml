@@ -572,6 +572,12 @@ argument_specs:
         default: >-
           {{ groups['postgres'] | default([]) | difference(groups['replica'] | default([])) | sort
              if swift_secret | default('') and 'storage' in topology_ports else [] }}
+      topology_postgres_version:
+        description: >-
+          Major version of PostgreSQL. After a change, run C(freehold upgrade-postgres). Debian 13 has only 17; others
+          need C(base_apt_sources).
+        type: int
+        default: 17
       topology_backup_hosts:
         description: >-
           Hosts that can back up PostgreSQL. None, if there are no buckets or C(backup_passphrase) is not set.

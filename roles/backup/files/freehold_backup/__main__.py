@@ -10,8 +10,8 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 
-from . import files, repository, restores, schedule
-from .host import RECOVERING, BackupError, pgbackrest, primary_timeline, rclone, settings
+from . import files, repository, restores, schedule, upgrades
+from .host import OFFSITE, RECOVERING, BackupError, pgbackrest, primary_timeline, rclone, settings
 from .instance import Instance
 
 
@@ -19,6 +19,9 @@ def _create() -> bool:
     """On the primary, prepare each place for this database. Return whether one was new."""
     if not primary_timeline():
         return False
+    if RECOVERING.exists():
+        # The disaster may have come between an upgrade and its first backup.
+        pgbackrest("stanza-upgrade", place=OFFSITE)
     said = [pgbackrest("stanza-create", "--log-level-console=info", place=place) for place in settings()["places"]]
     return not all("already exists" in text for text in said)
 
@@ -44,11 +47,11 @@ def _place(place: str) -> dict[str, Any]:
 
 
 def _list() -> dict[str, Any]:
-    folders = [Instance("copy").folder, Instance("restored").folder, *restores.old_folders()]
+    folders = [*Instance("copy").folders(), *Instance("restored").folders(), *restores.old_folders()]
     return {
         "places": {place: _place(place) for place in settings()["places"] if settings()["has_database"]},
         "done": {key: entry.get("done", 0) for key, entry in schedule.record({}).items()},
-        "folders": [str(folder) for folder in folders if folder.exists()],
+        "folders": [str(folder) for folder in folders],
     }
 
 
@@ -68,6 +71,9 @@ def main() -> int | str:
         "restore-set-aside": restores.set_aside,
         "restore-go-live": restores.go_live,
         "remove-old": restores.remove_old,
+        "upgrade-wait": upgrades.wait_for_wal,
+        "upgrade-abandon": upgrades.drop_wal,
+        "upgrade-end": upgrades.end,
         "recover-begin": restores.begin_recovery,
         "recover-database": restores.recover,
         "recover-platform": files.recover_platform,

@@ -53,16 +53,19 @@ class Instance:
         """Fetch a backup and replay WAL: up to a target, where it stays read-only, or to the end."""
         self.remove()
         check_space(backup)
+        programs = Path(f"/usr/lib/postgresql/{backup['version']}/bin")
+        if not (programs / "postgres").exists():
+            raise BackupError(f"This backup needs the package postgresql-{backup['version']}. Install it on this host.")
         try:
             run("install", "--directory", "--mode=0700", self.folder, as_postgres=True)
             pgbackrest("restore", f"--pg1-path={self.folder}", f"--set={backup['label']}", *target, place=place)
-            self._start(is_readable=bool(target))
+            self._start(programs, is_readable=bool(target))
             self._wait(self._has_paused if target else self._is_primary)
         except BaseException:
             self.remove()
             raise
 
-    def _start(self, *, is_readable: bool) -> None:
+    def _start(self, programs: Path, *, is_readable: bool) -> None:
         options: dict[str, object] = {
             "port": self.port,
             "listen_addresses": "",
@@ -81,8 +84,9 @@ class Instance:
             "archive_mode": "on" if self._goes_live else "off",
             "archive_command": "",
         }
-        folders = [folder for folder in (self.folder, live()) if (folder / "global/pg_control").exists()]
-        control = "\n".join(run("pg_controldata", folder) for folder in folders)
+        control = run(programs / "pg_controldata", self.folder)
+        if (live() / "global/pg_control").exists():
+            control += "\n" + run("pg_controldata", live())
         for shown, name in LIMITS.items():
             options[name] = max(map(int, re.findall(rf"{shown} setting: +(\d+)", control)))
         properties = [f"StandardError=truncate:{self._log}", "KillMode=mixed", "KillSignal=SIGINT", "Type=exec"]
@@ -90,7 +94,7 @@ class Instance:
         run(
             *("systemd-run", "--collect", f"--unit={self._unit}", "--uid=postgres"),
             *(f"--property={text}" for text in properties),
-            *(f"{settings()['bin_dir']}/postgres", "-D", self.folder),
+            *(programs / "postgres", "-D", self.folder),
             *(f"--{name}={value}" for name, value in options.items()),
         )
 
@@ -141,5 +145,9 @@ class Instance:
         """Stop the server and delete its folder."""
         if self._runs():
             run("systemctl", "stop", self._unit)
-        if self.folder.exists():
-            shutil.rmtree(self.folder)
+        for folder in self.folders():
+            shutil.rmtree(folder)
+
+    def folders(self) -> list[Path]:
+        """Return its folder if it exists, also one from before an upgrade."""
+        return sorted(live().parents[1].glob(f"*/{self.folder.name}"))

@@ -15,10 +15,19 @@ READABLE = {0, 1, 2}
 
 
 def info(place: str) -> dict[str, Any]:
-    """Return the backups of a place, the oldest first (`backup`), and the range of its WAL (`archive`)."""
+    """Return the backups of a place, the oldest first (`backup`).
+
+    Each also gets the `version` of PostgreSQL, the `wal` of that version, and whether it `is_current`: not from before
+    an upgrade.
+    """
     found: dict[str, Any] = json.loads(pgbackrest("info", "--output=json", place=place))[0]
     if found["status"]["code"] not in READABLE:
         raise BackupError(" ".join(found["repo"][0]["status"]["message"].split()))
+    versions = {database["id"]: database["version"] for database in found["db"]}
+    archives = {archive["database"]["id"]: archive for archive in found["archive"]}
+    for backup in found["backup"]:
+        number = backup["database"]["id"]
+        backup |= {"version": versions[number], "wal": archives[number], "is_current": number == max(versions)}
     return found
 
 
@@ -46,13 +55,13 @@ def backup_before(moment: float, places: list[str]) -> tuple[str, dict[str, Any]
     raise BackupError(f"No backup can be restored for this time ({'; '.join(reasons)}).")
 
 
-def timeline_at(moment: float, place: str) -> str:
+def timeline_at(moment: float, place: str, backup: dict[str, Any]) -> str:
     """Return the timeline that leads through the database as it was at a time.
 
     That is the latest one, unless a restore since then has branched off before this time. Then it is the last timeline
     before that restore.
     """
-    folder = f"archive/main/{info(place)['archive'][-1]['id']}"
+    folder = f"archive/main/{backup['wal']['id']}"
     files = json.loads(pgbackrest("repo-ls", folder, "--output=json", r"--filter=\.history$", place=place))
     for name in sorted(name for name, file in files.items() if file.get("time", 0) > moment):
         # The last line of a history has the reason for the timeline. For a failover: "no recovery target specified".

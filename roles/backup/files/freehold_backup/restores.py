@@ -46,7 +46,7 @@ def test(*, only_due: bool) -> dict[str, str]:
 def _test(place: str) -> None:
     """Restore the newest backup, replay all WAL, and read every table and index."""
     instance, backup = Instance("test"), repository.backup_before(math.inf, [place])[1]
-    newest = repository.info(place)["archive"][-1]["max"]
+    newest = backup["wal"]["max"]
     instance.restore(place, backup)
     try:
         # PostgreSQL takes a missing segment for the end of the WAL. The name of a segment begins with the timeline.
@@ -72,21 +72,25 @@ def check(moment: float, places: list[str]) -> None:
     if live().is_mount() or live().is_symlink():
         raise BackupError(f"{live()} must be a plain folder, because a restore renames it. Mount its parent instead.")
     Instance("restored").remove()
-    check_space(repository.backup_before(moment, places)[1])
+    backup = repository.backup_before(moment, places)[1]
+    if not backup["is_current"]:
+        raise BackupError("This time is before the last upgrade of PostgreSQL. It can only be restored as a copy.")
+    check_space(backup)
 
 
 def to_time(name: str, moment: float, places: list[str]) -> int:
     """Start a read-only database as it was at a time, and return its port."""
     instance, (place, backup) = Instance(name), repository.backup_before(moment, places)
-    target = [f"--target={repository.shown(moment)}", f"--target-timeline={repository.timeline_at(moment, place)}"]
+    timeline = repository.timeline_at(moment, place, backup)
+    target = [f"--target={repository.shown(moment)}", f"--target-timeline={timeline}"]
     with locked(name):
         instance.restore(place, backup, "--type=time", *target)
     return instance.port
 
 
 def old_folders() -> list[Path]:
-    """Return the data folders that restores have replaced."""
-    return sorted(live().parent.glob(f"{OLD}*"))
+    """Return the data folders that restores and upgrades have replaced."""
+    return sorted(folder for name in (OLD, "before-upgrade-") for folder in live().parents[1].glob(f"*/{name}*"))
 
 
 def set_aside() -> None:
@@ -106,7 +110,7 @@ def go_live() -> None:
 
 
 def remove_old() -> None:
-    """Delete the data folders that restores have replaced, if this host has a database that runs."""
+    """Delete the data folders that restores and upgrades have replaced, if this host has a database that runs."""
     sql("SELECT")
     for folder in old_folders():
         shutil.rmtree(folder)
@@ -123,7 +127,10 @@ def recover() -> str:
     """Restore the newest state from the second place, and return the time of its last transaction."""
     instance = Instance("restored")
     if not (live() / "PG_VERSION").exists():
-        instance.restore(*repository.backup_before(math.inf, [OFFSITE]))
+        backup = repository.backup_before(math.inf, [OFFSITE])[1]
+        if backup["version"] != live().parent.name:
+            raise BackupError(f"topology_postgres_version must be {backup['version']}, as in the newest backup.")
+        instance.restore(OFFSITE, backup)
         instance.finish()
         instance.folder.rename(live())
     return instance.last_commit()
