@@ -181,7 +181,7 @@ def _begin(inventory: str, code: str) -> None:
     now.change(changes(next(iter(STEPS)), now.values, plan))
     if sheet:
         sheet.confirm(state, code)
-    shutil.rmtree(state / NEXT, ignore_errors=True)
+        shutil.rmtree(state / NEXT)
 
 
 def _steps(inventory: str, code: str, *, downtime: bool) -> Vault:

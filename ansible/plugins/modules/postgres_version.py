@@ -115,7 +115,8 @@ class Host:
         self._run("install", "--directory", "--owner=postgres", "--group=postgres", "--mode=0755", new.parent)
         if old.is_mount() or old.is_symlink():
             raise OSError(f"{old} must be a plain folder, because it is renamed. Mount {HOME} instead.")
-        shutil.rmtree(_folder(self._version, "next"), ignore_errors=True)
+        if (stale := _folder(self._version, "next")).exists():
+            shutil.rmtree(stale)
         # du fails if the running server deletes a file meanwhile, and still prints the sum.
         size = int(self._module.run_command(["du", "--summarize", "--bytes", str(old)])[1].split()[0])
         needed, free = size * 11 // 10 + SPARE_BYTES, shutil.disk_usage(new.parent).free
