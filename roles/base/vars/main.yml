@@ -23,8 +23,8 @@ __base_short_name: >-
   Give the host a short name such as {{ topology_tiers | select('in', group_names) | first | default('host') }}1, and
   set `ansible_host` to the name or address by which you reach it.
 __base_rules:
-  - that: base_apt_sources | freehold.platform.apt_source_problems | length == 0
-    msg: "base_apt_sources: {{ base_apt_sources | freehold.platform.apt_source_problems | join('; ') }}."
+  - that: __base_apt_problems | length == 0
+    msg: "base_apt_sources: {{ __base_apt_problems | join('; ') }}."
   - that: __base_name is match('^[ -~]{1,64}$')
     msg: >-
       {{ __base_name }}: the name of a host must have at most 64 characters, all ASCII, because certificates contain it.
@@ -139,6 +139,8 @@ __base_files:
   - content: "{{ base_apt_sources | freehold.platform.apt_sources }}"
     dest: /etc/apt/sources.list.d/freehold.sources
     validate: "{{ __base_apt_download if base_apt_sources else '' }}"
+# preflight.yml reads this file without the role's defaults.
+__base_apt_problems: "{{ base_apt_sources | default([]) | freehold.platform.apt_source_problems }}"
 # A source that does not work would fail every later installation. The roles also need its lists.
 __base_apt_download: >-
   apt-get update --quiet --error-on=any --no-list-cleanup -o Dir::Etc::SourceList=%s -o Dir::Etc::SourceParts=-
