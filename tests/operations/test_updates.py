@@ -136,26 +136,15 @@ def test_patroni_is_updated_before_etcd(site: Site) -> None:
 
 @SLOW
 def test_a_drained_host_stays_stopped_until_it_is_resumed(site: Site) -> None:
-    """The other hosts are not touched."""
+    """A scheduled update does not start it. The other hosts are not touched."""
     host, *others = site.groups["data"]
     started = "systemctl show --property=InvocationID --value patroni"
     before = site.ask_all(others, started)
     freehold("drain", host, seconds=LONG_SECONDS)
+    for words in (["update"], ["drain", others[0]]):
+        assert f"{host} is drained" in " ".join(fails(*words).split())
     assert set(site.ask(host, "systemctl is-active patroni etcd rabbitmq-server || true").split()) == {"inactive"}
     freehold("resume", seconds=LONG_SECONDS)
     health.wait_until_whole(site)
-    assert site.ask_all(others, started) == before
-
-
-@SLOW
-def test_a_drained_host_stays_out_until_it_is_resumed(site: Site) -> None:
-    """A scheduled update must not start a host on which somebody works."""
-    host, other = sorted(site.groups["data"], key=site.primary().__eq__)[:2]
-    freehold("drain", host, seconds=LONG_SECONDS)
-    try:
-        for words in (["update"], ["drain", other]):
-            assert f"{host} is drained" in " ".join(fails(*words).split())
-        assert site.ask(host, "systemctl show --property=ActiveState --value etcd").strip() == "inactive"
-    finally:
-        freehold("resume", seconds=LONG_SECONDS)
     freehold("update", "--check")
+    assert site.ask_all(others, started) == before
