@@ -11,7 +11,7 @@ import httpx
 import pytest
 
 from freehold.token import TokenError
-from tests.support import ledger, watch
+from tests.support import keycloak, ledger, watch
 from tests.support.people import browser, log_in, new_user, sign_up
 from tests.support.site import PATIENCE_SECONDS, Site
 
@@ -117,6 +117,12 @@ def test_a_token_says_who_signed_it_and_where_its_keys_are(site: Site, client: h
     assert found["issuer"] == site.issuer
     assert found["jwks_uri"].startswith(f"{site.issuer}/")
     assert client.get(found["jwks_uri"]).json()["keys"]
+
+
+def test_keycloak_deletes_old_events_of_users_and_of_administrators(site: Site) -> None:
+    """Otherwise their tables grow for ever."""
+    realm, month = keycloak.admin(site, "GET"), 30 * 86400
+    assert (realm["eventsExpiration"], int(realm["attributes"]["adminEventsExpiration"])) == (month, month)
 
 
 def test_without_the_identity_provider_those_with_a_token_notice_nothing(

@@ -28,6 +28,13 @@
       retries: 60
       delay: 1
 
+    - name: Check that the ballast takes real space, which deleting it would free
+      ansible.builtin.stat:
+        path: /var/lib/postgresql/ballast
+        get_checksum: false
+      register: patroni_ballast
+      failed_when: patroni_ballast.stat.blocks | default(0) * 512 < patroni_ballast_mb * 1024 ** 2
+
     - name: Remember the primary
       ansible.builtin.set_fact:
         patroni_primary: >-
