@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import hashlib
 import json
+import os
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from freehold import paths
 from freehold.lab import debian
@@ -81,6 +82,41 @@ def import_base(image: str) -> bool:
             forget_old(BASE)
         podman("import", "--quiet", "--change", "CMD /sbin/init", str(archive), image)
     return True
+
+
+def install_script(*packages: str) -> str:
+    """Return a script that installs packages into an image, without starting their services."""
+    return f"""
+set -e
+export DEBIAN_FRONTEND=noninteractive
+printf '#!/bin/sh\\nexit 101\\n' >/usr/sbin/policy-rc.d
+chmod 0755 /usr/sbin/policy-rc.d
+mkdir -p /etc/postgresql-common/createcluster.d
+echo 'create_main_cluster = false' >/etc/postgresql-common/createcluster.d/none.conf
+mkdir -p /usr/share/man/man1  # where Java's packages leave links, on a system without manuals too
+apt-get -qq update
+apt-get -qq install --no-install-recommends {" ".join(packages)}
+"""
+
+
+def derive(kind: str, script: str, *inputs: str, volumes: Callable[[], Sequence[str]] = list) -> str:
+    """Return the name of the image that a script makes of the base image. Build it if it does not exist.
+
+    `inputs` identify the content of the volumes, which are only asked for if it is built.
+    """
+    base = base_image_name()
+    image = f"{IMAGES}:{kind}-{hashlib.sha256(chr(0).join([base, script, *inputs]).encode()).hexdigest()[:12]}"
+    with locked(paths.cache_folder() / "locks" / f"image-{kind}"):
+        if not exists(image):
+            print(f"building the image {kind}", flush=True)
+            import_base(base)
+            name, mounts = f"freehold-{kind}-{os.getpid()}", [f"--volume={volume}" for volume in volumes()]
+            try:
+                podman("run", "--name", name, "--network=host", *mounts, base, "sh", "-c", script)
+                podman("commit", "--quiet", name, image)
+            finally:
+                podman("rm", "--force", "--ignore", name)
+    return image
 
 
 def forget_old(kind: str) -> None:
