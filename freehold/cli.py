@@ -525,18 +525,26 @@ def _test(tiers: tuple[str, ...], role: str) -> int:
     panel=DEVELOP,
     works_on="clone",
     params=[
-        Option(["--quick"], envvar="QUICK", is_flag=True, help="Run for one minute instead of five."),
+        Option(["--quick"], envvar="QUICK", is_flag=True, help="Measure one rate, with one reference."),
+        Option(
+            ["--rate"],
+            envvar="RATE",
+            type=Number(1, 2000, whole=True),
+            help="Requests a second. Default: the goal for this machine, or 50 in a quick run.",
+        ),
+        Option(["--publish"], envvar="PUBLISH", is_flag=True, help="Write the result into the README."),
         INVENTORY,
     ],
 )
-def _bench(inventory: str, quick: bool) -> int:
-    """Send 50 requests of all kinds a second, and show response times, errors and CPU time per request.
+def _bench(inventory: str, quick: bool, rate: int | None, publish: bool) -> int:
+    """Send requests of all kinds, and show response times, errors and CPU time per request.
 
     They include orders, so use it on a lab.
     """
     from freehold import testing
 
-    return testing.bench(inventory, 60 if quick else 300)
+    flags = [flag for flag, is_set in (("--quick", quick), ("--publish", publish)) if is_set]
+    return testing.bench(inventory, f"--rate={rate or 0}", *flags)
 
 
 @freehold.command(

@@ -250,9 +250,9 @@ def vm(current: Phase) -> Result:
     return run_checks([pytest("pytest vm", ["tests/vm"])], current)
 
 
-def bench(inventory: str, seconds: int) -> int:
+def bench(inventory: str, *options: str) -> int:
     """Measure a running system under load, and return the exit status."""
-    command = [sys.executable, "-m", "tests.load.bench", str(seconds)]
+    command = [sys.executable, "-m", "tests.load.bench", *options]
     return subprocess.run(
         command, check=False, cwd=ROOT, env={**os.environ, "FREEHOLD_INVENTORY": inventory}
     ).returncode

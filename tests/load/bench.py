@@ -1,86 +1,160 @@
-"""`make bench`: send requests of all kinds to a running system, and print how long they take and what they cost.
+"""`make bench`: send requests of all kinds to a running lab, and print how long they take and what they cost.
 
-Argument: for how many seconds. The result is also written to build/bench.json.
+Machines differ in speed, so the cost is compared with references that are measured in the same run, at the same rate.
+The result is also written to build/bench.json.
 """
 
 from __future__ import annotations
 
+import argparse
 import json
+import os
+import platform
+import re
 import subprocess
 import sys
-import time
+from functools import partial
+from pathlib import Path
 
-from rich.table import Table
-
+from freehold.artifacts import ArtifactError
 from freehold.checks import BUILD
+from freehold.lab import LabError
 from freehold.progress import console
-from tests.support import health, ledger, units
+from tests.load import customers, mix, references, report, vegeta
+from tests.load.meter import Json, Meter, largest_first
+from tests.load.references import References
+from tests.load.vegeta import Answer, Request, Server
+from tests.support import health, ledger, units, watch
 from tests.support import site as sites
-from tests.support.orders import Load
 
-RATE = 50
-REST_SECONDS = 20
-WARM_SECONDS = 10
-WHOLE_SECONDS = 300
-SKUS = tuple(f"BENCH-{number}" for number in range(20))
-SHOWN = 10
-QUANTILES = {"p50_ms": 0.5, "p95_ms": 0.95, "p99_ms": 0.99, "p999_ms": 0.999}
+LOW_RATE, SECONDS = 50, 60
+# The goal is this rate on a machine whose empty handler takes this long at the low rate, and less on a slower one.
+GOAL_RATE, GOAL_EMPTY_MS = 500, 0.3
+REST_SECONDS, EMPTY_SECONDS, REFERENCE_SECONDS, REFERENCE_REST_SECONDS = 60, 10, 15, 1
 
 
-def cores(site: sites.Site, seconds: float) -> dict[str, float]:
-    """Return the cores that each unit uses for some seconds, on all hosts together."""
-    before, began = units.processor_seconds(site), time.monotonic()
-    time.sleep(seconds)
-    after, ended = units.processor_seconds(site), time.monotonic()
-    return {unit: max(0.0, after[unit] - before.get(unit, 0)) / (ended - began) for unit in after}
+def goal_rate(empty_ms: float) -> int:
+    """Return the rate that a machine should reach."""
+    return min(GOAL_RATE, round(GOAL_RATE * GOAL_EMPTY_MS / empty_ms))
 
 
-def measure(site: sites.Site, seconds: float) -> dict[str, object]:
-    """Return the result: times in milliseconds, and CPU time per request, whole and by unit."""
-    if len(site.groups["postgres"]) > 1:
-        health.wait_until_whole(site, WHOLE_SECONDS)
-    ledger.stock_up(site, SKUS)
-    rest = cores(site, REST_SECONDS)
-    memory, _ = units.memory_bytes(site)
-    load = Load(site, SKUS, rate=RATE, name="bench", mixed=True)
-    busy: dict[str, float] = {}
+def ratios(level: Json) -> dict[str, float]:
+    """Return the CPU time of a request as a multiple of each reference that answered its requests."""
+    ours = level["platform"].get("cpu_ms")
+    costs = {name: level.get(name, {}).get("cpu_ms") for name in report.REFERENCES}
+    return {name: round(ours / cost, 1) for name, cost in costs.items() if ours and cost}
 
-    def watch() -> None:
-        time.sleep(WARM_SECONDS)
-        busy.update(cores(site, seconds))
 
-    load.during(watch)
-    rate = len(load.attempts) / (load.attempts[-1].intended - load.attempts[0].intended)
-    cost = {unit: 1000 * (used - rest.get(unit, 0)) / rate for unit, used in busy.items()}
-    commit = subprocess.run(["git", "rev-parse", "HEAD"], capture_output=True, text=True, check=True, cwd=sites.ROOT)
+def _empty_ms(running: References, rate: int) -> float:
+    """Return the CPU time of a request to the empty handler."""
+    meter = Meter(running.used(references.EMPTY), REFERENCE_REST_SECONDS)
+    found = meter.load(running.empty, [Request("/")] * rate * EMPTY_SECONDS, rate)
+    assert not found["failed"], found["errors"]
+    return float(found["cpu_ms"])
+
+
+def _others(running: References, requests: mix.Mix, rate: int) -> Json:
+    """Return the results of pgbench and the peer."""
+    count = rate * REFERENCE_SECONDS
+    database = Meter(running.used(references.PGBENCH), REFERENCE_REST_SECONDS)
+    pgbench = database.cost(partial(running.pgbench, rate, count), count)
+    peer = Meter(running.used(references.PEER), REFERENCE_REST_SECONDS)
+    return {"pgbench": pgbench, "peer": peer.load(running.peer, requests.requests(count), rate)}
+
+
+class Shop:
+    """The platform under test, with its products and customers."""
+
+    def __init__(self, site: sites.Site, tokens: list[str]) -> None:
+        """Create the products, place an order for each customer, and measure the platform at rest."""
+        self._site, self._edge, self._mix = site, Server(site.url, site.authority), mix.Mix(tokens)
+        self._customers = "', '".join(customers.subject(token) for token in tokens)
+        ledger.stock_up(site, mix.SKUS)
+        # Each replica reads the realm's keys again when it sees a new one.
+        probes = [Request("/v1/orders", headers={"Authorization": f"Bearer {tokens[0]}"})] * 50
+        watch.wait_for(lambda: sorted({answer.error for answer in vegeta.send(self._edge, probes)} - {""}))
+        self._orders = self._mix.prepare(self._edge)
+        self._settle([])
+        self._meter = Meter(partial(units.processor_seconds, site), REST_SECONDS)
+        self._memory = {part: used >> 20 for part, used in units.memory_bytes(site)[0].items()}
+
+    def _settle(self, answers: list[Answer]) -> None:
+        """Wait until the accepted orders are in the database. The customers are new, so they have no others."""
+        self._orders |= mix.accepted(answers)
+        count = f"SELECT count(*) FROM orders WHERE customer_id IN ('{self._customers}')"  # noqa: S608  (UUIDs)
+        watch.wait_for(lambda: [] if int(self._site.sql(count)[0][0]) >= len(self._orders) else ["orders are missing"])
+
+    def load(self, rate: int) -> Json:
+        """Return response times, errors and cost at a rate."""
+        return self._meter.load(self._edge, self._mix.requests(rate * SECONDS), rate, self._settle)
+
+    def findings(self) -> Json:
+        """Return what is wrong with the orders, and what the platform uses at rest."""
+        return {
+            "faults": ledger.check(self._site, self._orders).faults,
+            "cores_at_rest": round(sum(self._meter.rest.values()), 3),
+            "cores_at_rest_by_part": largest_first(self._meter.rest),
+            "memory_mb_at_rest": sum(self._memory.values()),
+            "memory_mb_by_part": largest_first(self._memory),
+        }
+
+
+def _origin(site: sites.Site) -> Json:
+    def git(*arguments: str) -> str:
+        return subprocess.check_output(["git", *arguments], text=True, cwd=sites.ROOT).strip()
+
+    model = re.search(r"^model name\s*: (.+)$", Path("/proc/cpuinfo").read_text(), re.MULTILINE)
     return {
-        "commit": commit.stdout.strip(),
+        "commit": git("rev-parse", "HEAD"),
+        "changed": bool(git("status", "--porcelain")),
+        "processor": model[1] if model else platform.machine(),
+        "cores": len(os.sched_getaffinity(0)),
         "hosts": len(site.addresses),
-        "seconds": seconds,
-        "requests_per_second": round(rate, 1),
-        "failed": len(load.failed),
-        **{name: load.quantile_ms(share) for name, share in QUANTILES.items()},
-        "cores_at_rest": round(sum(rest.values()), 3),
-        "memory_mb_at_rest": sum(memory.values()) >> 20,
-        "cpu_ms_per_request": round(sum(cost.values()), 2),
-        "cpu_ms_by_unit": {unit: round(ms, 2) for unit, ms in sorted(cost.items(), key=lambda item: -item[1])},
-        "cores_at_rest_by_unit": {unit: round(used, 3) for unit, used in sorted(rest.items(), key=lambda i: -i[1])},
-        "memory_mb_by_unit": {unit: used >> 20 for unit, used in sorted(memory.items(), key=lambda item: -item[1])},
     }
 
 
+def measure(site: sites.Site, *, quick: bool, rate: int = 0) -> Json:
+    """Measure at the low rate, and at the given one or at half and all of the goal's. A quick run has only one rate."""
+    vegeta.program()
+    if len(site.groups["postgres"]) > 1:
+        health.wait_until_whole(site)
+    with customers.signer(site) as signer, references.running(site.lab, signer) as running:
+        console.print(f"Preparing {len(mix.SKUS)} products and {mix.CUSTOMERS} customers")
+        tokens = [signer.token() for _ in range(mix.CUSTOMERS)]
+        peer, levels = mix.Mix(tokens), list[Json]()
+        if not quick:
+            peer.prepare(running.peer)
+        shop = Shop(site, tokens)
+        vegeta.send(running.empty, [Request("/")] * 100)
+        goal = goal_rate(_empty_ms(running, LOW_RATE))
+        for each in [rate or LOW_RATE] if quick else sorted({LOW_RATE, *([rate] if rate else [goal // 2, goal])}):
+            console.print(f"{each} requests a second")
+            level = {"rate": each, **({} if quick else _others(running, peer, each))}
+            # A shared machine changes its speed within minutes, so the unit is measured right before and after.
+            before, level["platform"], after = _empty_ms(running, each), shop.load(each), _empty_ms(running, each)
+            level["empty"] = {"cpu_ms": round((before + after) / 2, 3), "cpu_ms_before_and_after": [before, after]}
+            levels.append(level | {"ratios": ratios(level)})
+    return {**_origin(site), "seconds": SECONDS, "goal_rate": goal, "levels": levels, **shop.findings()}
+
+
 def main() -> int:
-    """Measure, print the result, and return whether a request failed."""
-    result = measure(sites.load(), float(sys.argv[1]))
+    """Measure, print the result, and return 1 if a request failed or an order is wrong."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--quick", action="store_true")
+    parser.add_argument("--rate", type=int, default=0)
+    parser.add_argument("--publish", action="store_true")
+    asked = parser.parse_args()
+    try:
+        result = measure(sites.load(), quick=asked.quick, rate=asked.rate)
+    except (ArtifactError, LabError, sites.HostError) as error:
+        print(error, file=sys.stderr)
+        return 2
     BUILD.mkdir(exist_ok=True)
     (BUILD / "bench.json").write_text(json.dumps(result, indent=2) + "\n", encoding="utf-8")
-    table = Table(box=None, pad_edge=False, header_style="", show_header=False)
-    for name, value in result.items():
-        if isinstance(value, dict):
-            value = ", ".join(f"{unit} {amount:g}" for unit, amount in list(value.items())[:SHOWN])  # noqa: PLW2901
-        table.add_row(name.replace("_", " "), str(value))
-    console.print(table)
-    return 1 if result["failed"] else 0
+    report.show(result)
+    if asked.publish and not result["faults"]:
+        report.README.write_text(report.published(report.README.read_text(encoding="utf-8"), result), encoding="utf-8")
+    return 1 if result["faults"] or any(level["platform"]["failed"] for level in result["levels"]) else 0
 
 
 if __name__ == "__main__":

@@ -1,0 +1,148 @@
+"""The load generator. It sends each request when it is due, whether or not earlier ones are answered (open model)."""
+
+from __future__ import annotations
+
+import base64
+import csv
+import json
+import os
+import subprocess
+import tempfile
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass, field
+from functools import cache
+from pathlib import Path
+from typing import NamedTuple
+
+from freehold import artifacts
+
+_RELEASE = "https://github.com/tsenart/vegeta/releases/download/v12.13.0/vegeta_12.13.0"
+# The sha256 is that of a build by Go 1.26.8, with the options of freehold/artifacts.py.
+PROGRAM = artifacts.Artifact(
+    name="vegeta",
+    version="12.13.0",
+    file="vegeta-12.13.0-linux-amd64",
+    sha256="28b084d8e89505518c69ba284883d9c0db970e1e3d209b770a4bd49c420093b1",
+    release=f"{_RELEASE}_linux_amd64.tar.gz",
+    release_member="vegeta",
+    release_sums=f"{_RELEASE}_checksums.txt",
+    go=artifacts.GoModule(
+        "github.com/tsenart/vegeta/v12", "v12.13.0", "h1:J/UiNS3f69MkL0tsRLVUUV8uXXQZxdRUchtS+GYiSFc=", "."
+    ),
+)
+ANSWER_SECONDS = 10  # one more than the edge tries
+MOST_OPEN = 1000  # while so many requests are unanswered, the next ones wait, and that time counts
+AT_ONCE = 8  # without a rate
+UNPACED_SECONDS = 600
+
+
+@dataclass(frozen=True)
+class Server:
+    """Where requests go, and the file with the authority of its certificate."""
+
+    url: str
+    authority: Path | None = None
+
+
+@dataclass(frozen=True)
+class Request:
+    """A request. Its label is not sent, and comes back with the answer."""
+
+    path: str
+    label: str = ""
+    headers: Mapping[str, str] = field(default_factory=dict)
+    body: bytes = b""  # makes it a POST
+
+
+class Answer(NamedTuple):
+    """What came of a request."""
+
+    label: str
+    seconds: float  # from when it was due, so that a generator that lags behind hides nothing
+    error: str  # empty after a status of 2xx
+    body: bytes  # its start
+
+
+@cache
+def program() -> Path:
+    """Return vegeta, after downloading or building it if the cache does not have it."""
+    path = artifacts.fetch(PROGRAM)
+    path.chmod(0o755)
+    return path
+
+
+def send(server: Server, requests: Sequence[Request], rate: int = 0) -> list[Answer]:
+    """Send requests at a rate, or as fast as they are answered, and return the answers."""
+    with prepared(server, requests, rate) as attack:
+        attack.run()
+        return attack.answers()
+
+
+@dataclass(frozen=True)
+class Attack:
+    """Requests that are written to a file, so that only sending them falls into a measurement."""
+
+    options: list[str]
+    results: Path
+    rate: int
+
+    def run(self) -> None:
+        """Send all requests, and return after the last answer."""
+        direct = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
+        command = [str(program()), "attack", *self.options, f"-output={self.results}"]
+        subprocess.run(command, check=True, env=direct, preexec_fn=_go_first)
+
+    def answers(self) -> list[Answer]:
+        """Return an answer for each request that was sent."""
+        command = [str(program()), "encode", "--to=csv", str(self.results)]
+        return parse(subprocess.run(command, check=True, capture_output=True, text=True).stdout, self.rate)
+
+
+def _go_first() -> None:
+    # A lab has priority over other processes, so the generator's own wait for a core would count as response time.
+    with suppress(PermissionError):
+        os.sched_setscheduler(0, os.SCHED_RR, os.sched_param(1))
+
+
+@contextmanager
+def prepared(server: Server, requests: Sequence[Request], rate: int) -> Iterator[Attack]:
+    """Give an attack that is ready to run. It ends in time even if the server is too slow for all requests."""
+    with tempfile.TemporaryDirectory() as folder:
+        targets = Path(folder, "targets")
+        with targets.open("w", encoding="utf-8") as file:
+            for request in requests:
+                target = {
+                    "method": "POST" if request.body else "GET",
+                    "url": f"{server.url}{request.path}#{request.label}",
+                    "header": {name: [value] for name, value in request.headers.items()},
+                    "body": base64.b64encode(request.body).decode(),
+                }
+                print(json.dumps(target), file=file)
+        seconds = len(requests) // rate + ANSWER_SECONDS if rate else UNPACED_SECONDS
+        options = [
+            *(f"-targets={targets}", "-format=json", "-lazy", f"-rate={rate}", f"-duration={seconds}s"),
+            *(f"-timeout={ANSWER_SECONDS}s", f"-max-workers={MOST_OPEN if rate else AT_ONCE}", "-max-body=200"),
+            # With HTTP/2, all customers would share one connection.
+            *("-http2=false", "-redirects=0", *([f"-root-certs={server.authority}"] if server.authority else [])),
+        ]
+        yield Attack(options, Path(folder, "results"), rate)
+
+
+def parse(table: str, rate: int) -> list[Answer]:
+    """Return the answers in the output of `vegeta encode --to=csv`."""
+    # A row without an address reports the end of the requests.
+    rows = [row for row in csv.reader(table.splitlines()) if row[10]]
+    # When each was sent, minus its place in the schedule. The earliest was on time.
+    offsets = [int(row[0]) - int(row[8]) * 10**9 // rate if rate else 0 for row in rows]
+    on_time = min(offsets, default=0)
+    return [
+        Answer(row[10].partition("#")[2], (offset - on_time + int(row[2])) / 1e9, _error(row), base64.b64decode(row[6]))
+        for row, offset in zip(rows, offsets, strict=True)
+    ]
+
+
+def _error(row: list[str]) -> str:
+    status, text = row[1], row[5]
+    # Without the addresses before it, equal errors can be counted.
+    return text.rpartition(": ")[2] or ("" if status.startswith("2") else status)

@@ -1,0 +1,93 @@
+"""`make bench` measures what it says: the mix, the times, the errors, and the CPU time."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+from collections import Counter
+
+import pytest
+
+from tests.load import bench, meter, mix, references, report, vegeta
+from tests.load.vegeta import Answer
+
+MS = 10**6
+
+
+def line(sequence: int, sent_ms: int, took_ms: int, status: int = 200, error: str = "") -> str:
+    """Return a row as `vegeta encode --to=csv` writes it."""
+    return f"{(5000 + sent_ms) * MS},{status},{took_ms * MS},0,2,{error},e30=,,{sequence},GET,https://shop/a#product,"
+
+
+def test_the_time_that_a_request_waited_in_the_generator_counts() -> None:
+    """At 100 a second, the third is due after 20 ms."""
+    answers = vegeta.parse("\n".join([line(0, 2, 5), line(2, 320, 5), line(1, 10, 5)]), 100)
+    assert [round(1000 * answer.seconds) for answer in answers] == [7, 305, 5]
+    assert {(answer.label, answer.body, answer.error) for answer in answers} == {("product", b"{}", "")}
+
+
+def test_refused_unanswered_and_unsent_requests_have_failed() -> None:
+    """The row that reports the end of the requests is none of them."""
+    timeout, end = '"Get ""https://shop/a"": timeout"', f"{6000 * MS},0,0,0,0,no targets to attack,,,3,,,"
+    rows = [line(0, 0, 1), line(1, 10, 1, 503, "503 Service Unavailable"), line(2, 20, 1, 0, timeout), end]
+    found = meter.summary(vegeta.parse("\n".join(rows), 100), 5)
+    assert (found["failed"], found["errors"]) == (4, {"503 Service Unavailable": 1, "timeout": 1, "not sent": 2})
+
+
+def test_the_mix_has_its_shares_and_customers_read_their_own_orders(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Answers arrive in any order."""
+
+    def send(_server: vegeta.Server, requests: list[vegeta.Request]) -> list[Answer]:
+        ids = [json.dumps({"id": request.headers.get("Authorization", "")[7:]}).encode() for request in requests]
+        return [Answer(request.label, 0, "", body) for request, body in zip(requests, ids, strict=True)][::-1]
+
+    monkeypatch.setattr(vegeta, "send", send)
+    shop = mix.Mix([f"token-{number}" for number in range(50)])
+    assert len(shop.prepare(vegeta.Server("https://shop"))) == 50
+    requests = shop.requests(1000)
+    assert Counter(request.label for request in requests) == {"product": 600, "status": 150, "list": 100, "order": 150}
+    assert len({request.headers["Idempotency-Key"] for request in requests if request.body}) == 150
+    for request in (request for request in requests if request.label == "status"):
+        assert request.headers["Authorization"] == f"Bearer {request.path.rpartition('/')[2]}"
+
+
+def test_the_cost_of_a_request_excludes_what_a_part_uses_at_rest(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A broker uses a tenth of a core at rest, after a busy start. 100 requests in 10 s cost half a second more."""
+    clock, used = iter([0, 20, 20, 40, 50, 60]), iter([{"broker": seconds} for seconds in (0, 9, 9, 11, 12, 13.5)])
+    monkeypatch.setattr(meter, "monotonic", lambda: next(clock))
+    assert meter.Meter(lambda: next(used), 0).cost(list, 100) == {"cpu_ms": 5, "cpu_ms_by_part": {"broker": 5}}
+
+
+def test_the_cpu_time_of_another_process_is_what_it_counts_itself() -> None:
+    """The clock's number is computed, not asked for."""
+    work = "import time\nwhile time.process_time() < 0.2: pass\nprint(time.process_time(), flush=True); input()"
+    with subprocess.Popen([sys.executable, "-c", work], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+        assert process.stdout
+        own = float(process.stdout.readline())
+        found = references.cpu_seconds(process.pid)
+        process.communicate(b"\n")
+    assert found == pytest.approx(own, abs=0.05)
+
+
+@pytest.mark.parametrize(("empty_ms", "rate"), [(0.1, 500), (0.3, 500), (0.6, 250)])
+def test_the_goal_is_lower_on_a_slower_machine(empty_ms: float, rate: int) -> None:
+    """And never above 500."""
+    assert bench.goal_rate(empty_ms) == rate
+
+
+def test_the_readme_gets_the_table_and_no_cost_of_an_overloaded_run() -> None:
+    """Publishing twice changes nothing more."""
+    times = {"requests": 6000, "failed": 0, **dict.fromkeys(meter.QUANTILES, 9.0)}
+    levels: list[meter.Json] = [
+        {"rate": 50, "empty": {"cpu_ms": 0.5}, "platform": times | {"cpu_ms": 4.0}},
+        {"rate": 300, "empty": {"cpu_ms": 0.2}, "platform": times | {"failed": 900}},
+    ]
+    result = {"commit": "0123456789", "changed": False, "hosts": 3, "cores": 2, "processor": "Z80", "seconds": 120}
+    result["levels"] = [level | {"ratios": bench.ratios(level)} for level in levels]
+    page = report.published(report.README.read_text(encoding="utf-8"), result)
+    assert "| compared with an empty Granian handler | 8 times its 0.50 ms | its 0.20 ms |" in page
+    assert "| 4.0 ms | too many failed |" in page
+    assert "| failed | 0 of 6,000 | 900 of 6,000 |" in page
+    assert "Commit 0123456, 3 hosts" in page
+    assert report.published(page, result) == page
