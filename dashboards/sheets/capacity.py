@@ -18,6 +18,7 @@ def dashboard() -> Dashboard:
         "to hosts and disks only.",
         [
             Row("Hosts", [processors(), memory(), memory_in_hours(), memory_in_days()]),
+            Row("Requests", [cost()]),
             Row("Disks", [disks(), in_hours(), in_days(), growth()]),
             Row("Connections and queues", [edge(), database(), pooler(), queues()]),
             Row("Memory and other limits", [valkey(), rabbitmq(), etcd(), files(), haproxy()]),
@@ -70,6 +71,20 @@ def memory_in_days() -> Panel:
         limits=look.SPACE_LEFT,
         least=None,
         width=12,
+    )
+
+
+def cost() -> Panel:
+    by_part = 'sum by (part) (label_replace(unit:cpu:rate2m, "part", "$1", "unit", "([^@.]+).*"))'
+    requests = 'sum(rate(haproxy_frontend_http_responses_total{proxy="users"}[2m]))'
+    return look.lines(
+        "CPU time per request",
+        "CPU time of the busiest parts on all hosts, divided by the requests at the edge. It includes what they use at "
+        "rest, so it falls as the load rises.",
+        Query(f"topk(12, {by_part}) / scalar(clamp_min({requests}, 1))", "{{part}}"),
+        unit=look.SECONDS,
+        width=24,
+        stacked=True,
     )
 
 
