@@ -251,7 +251,7 @@ def test_a_change_reaches_another_replica_within_two_seconds_for_good(
 
 
 def test_replicas_share_what_they_read(platform: Platform, api: Api, second: Api, products: Products) -> None:
-    sku = products.create("A")
+    sku, _ = products.create("A"), products.create("B")
     reads = 'orders_catalogue_reads_total{what="product"}'
 
     def total() -> float:
@@ -259,6 +259,7 @@ def test_replicas_share_what_they_read(platform: Platform, api: Api, second: Api
 
     before, started = total(), time.monotonic()
     while (seconds := time.monotonic() - started) < 6:
+        products.change("B", name=f"At {seconds}")  # otherwise neither would read the product again
         for replica in (api, second):
             assert replica.client.get(f"/v1/products/{sku}").status_code == 200
     assert total() - before <= seconds + 2  # one a second for all replicas together
@@ -377,3 +378,45 @@ def test_what_clients_make_up_fills_nobodys_valkey(platform: Platform, api: Api)
         for parameters in ({"q": f"ghost{number}"}, {"after": f"GHOST-{number}"}, {"min_price_cents": number + 1}):
             assert api.client.get("/v1/products", params=parameters).status_code == 200
     assert set(platform.valkey.keys("orders:catalogue:*")) <= before
+
+
+def test_products_are_not_read_again_until_one_changes(
+    api: Api, products: Products, connection: psycopg.Connection
+) -> None:
+    made = [products.create(f"{number:02}", name="Before") for number in range(20)]
+    reads = 'orders_catalogue_reads_total{what="product"}'
+
+    def browse(seconds: float) -> tuple[float, set[str]]:
+        """Return how often the database is asked for a product during `seconds`, and the names in the last round."""
+        before, until = api.metric(reads), time.monotonic() + seconds
+        while True:
+            is_last = time.monotonic() > until
+            found = {api.client.get(f"/v1/products/{sku}").json()["name"] for sku in made}
+            if is_last:
+                return api.metric(reads) - before, found
+
+    browse(2)
+    # Reading each product once a second would take 60 reads. A pause of a busy machine costs a few.
+    assert any(browse(3)[0] < len(made) for _ in range(TRIES))
+    for role in ("origin", "replica"):  # the second turns ordinary triggers off
+        with connection.transaction():
+            connection.execute("SELECT set_config('session_replication_role', %s, true)", (role,))
+            connection.execute("UPDATE product SET name = %s WHERE sku = ANY (%s)", (role, made))
+        assert browse(2)[1] == {role}
+
+
+def test_a_transaction_changes_the_stamp_when_it_commits_and_blocks_no_other(
+    platform: Platform, products: Products, connection: psycopg.Connection
+) -> None:
+    first, second = products.create("A"), products.create("B")
+    rename = "UPDATE product SET name = 'Other' WHERE sku = %s"
+    stamps = [connection.execute("TABLE catalogue_stamp").fetchone()]
+    with platform.postgres.admin() as other:
+        other.execute("SET lock_timeout = '5s'")
+        for _ in range(2):
+            with connection.transaction():
+                connection.execute(rename, (first,))
+                other.execute(rename, (second,))
+                stamps.append(other.execute("TABLE catalogue_stamp").fetchone())
+            stamps.append(other.execute("TABLE catalogue_stamp").fetchone())
+    assert len(set(stamps)) == len(stamps)

@@ -5,6 +5,7 @@ import hashlib
 import time
 from collections.abc import Awaitable, Callable, Hashable
 from typing import Any, Generic, TypeVar
+from uuid import UUID
 
 from psycopg import OperationalError
 from psycopg_pool import PoolTimeout
@@ -20,6 +21,7 @@ FRESH_SECONDS = 1.0
 # that time is for the lag of the database replica.
 LATE_SECONDS = 1.5
 KEPT_SECONDS = 60.0  # maximum age while the database does not respond
+CONFIRMED_SECONDS = 3600.0  # maximum age while the stamp is the same, in case of a change with all triggers turned off
 AWAY_SECONDS = 1.0  # after a failure, requests do not wait for the database for this long
 
 # For caches in front of the service: one second, one more during revalidation, and as long as here during a failure.
@@ -29,11 +31,13 @@ CACHE_CONTROL = f"public, max-age=1, stale-while-revalidate=1, stale-if-error={K
 class Entry:
     """A JSON text, ready to be sent. An empty text means that the object does not exist."""
 
-    __slots__ = ("content", "etag", "full", "loaded_at", "unchanged", "version")
+    __slots__ = ("content", "etag", "full", "loaded_at", "stamp", "stamp_until", "unchanged", "version")
 
-    def __init__(self, content: bytes, *, loaded_at: float, version: int = 0) -> None:
+    def __init__(self, content: bytes, *, loaded_at: float, version: int = 0, stamp: UUID | None = None) -> None:
         self.content = content
-        self.loaded_at = loaded_at  # start of the read, by time.monotonic()
+        self.loaded_at = loaded_at  # start of the last read that found or confirmed it, by time.monotonic()
+        self.stamp = stamp  # the entry is current while the catalogue has this stamp
+        self.stamp_until = loaded_at + CONFIRMED_SECONDS
         self.version = version  # higher is newer; 0 if the object has no version
         etag = tag(version) if version else f'"{hashlib.blake2b(content, digest_size=12).hexdigest()}"'
         headers = {"ETag": etag, "Cache-Control": CACHE_CONTROL}
@@ -101,6 +105,12 @@ class Cache(Generic[K]):
             del self._entries[next(iter(self._entries))]  # the one that was loaded longest ago
         self._entries[key] = entry
         return entry
+
+    def confirm(self, key: K, stamp: UUID | None, read_at: float) -> None:
+        """Count an entry as read again at `read_at`, if the catalogue then still had the entry's stamp."""
+        entry = self._entries.get(key)
+        if entry and stamp and entry.stamp == stamp and entry.loaded_at < read_at < entry.stamp_until:
+            entry.loaded_at = read_at
 
     def forget(self, key: K) -> None:
         """Remove an entry, so that the next request reads it again."""

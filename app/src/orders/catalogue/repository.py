@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from datetime import datetime
 from typing import NamedTuple
+from uuid import UUID
 
 import msgspec
 from psycopg import AsyncConnection
@@ -23,11 +24,13 @@ class Stored(NamedTuple):
     version: int
     changed_at: datetime
     quantity: int
+    stamp: UUID | None  # of the whole catalogue, at the time of the read
 
 
 _GET = """
 SELECT sku, name, description, price_cents, currency, active, version, changed_at,
-    coalesce((SELECT quantity FROM stock WHERE stock.sku = product.sku), 0) AS quantity
+    coalesce((SELECT quantity FROM stock WHERE stock.sku = product.sku), 0) AS quantity,
+    (SELECT stamp FROM catalogue_stamp) AS stamp
 FROM product WHERE sku = %s
 """
 
@@ -80,6 +83,13 @@ class ProductRepository:
         async with self._connection.cursor(row_factory=class_row(Stored)) as cursor:
             await cursor.execute(_GET, (sku,))
             return await cursor.fetchone()
+
+    async def stamp(self) -> UUID | None:
+        """Return the value that every change of a product replaces, or None if this server is not the primary."""
+        async with self._connection.cursor(row_factory=scalar_row) as cursor:
+            await cursor.execute("SELECT stamp FROM catalogue_stamp WHERE NOT pg_is_in_recovery()")
+            found: UUID | None = await cursor.fetchone()
+            return found
 
     async def page(self, choice: Choice, *, after: str, limit: int) -> list[Listed]:
         """Return up to `limit` products on sale whose SKU sorts after `after`, in SKU order."""

@@ -23,6 +23,7 @@ from orders.catalogue.schemas import (
     Stock,
 )
 from orders.catalogue.shared import Shared
+from orders.catalogue.stamp import Stamp
 from orders.http.errors import BadRequestError, NotFoundError, OutdatedError, StockError
 from orders.http.etag import Condition, tag
 from orders.stores.cache import Hints
@@ -49,6 +50,7 @@ class Catalogue:
     def __init__(self, database: Database, hints: Hints) -> None:
         self._database = database
         self._shared = Shared(hints)
+        self._stamp = Stamp(database)
         self._products: Cache[str] = Cache(MOST_PRODUCTS)
         self._stocks: Cache[str] = Cache(MOST_PRODUCTS)
         self._lists: Cache[tuple[Choice, str, int]] = Cache(MOST_LISTS)
@@ -70,6 +72,8 @@ class Catalogue:
         async def load(known: Entry | None) -> Entry:
             return await self._load(f"product:{sku}", known, lambda newest: self._read("product", read, newest=newest))
 
+        self._stamp.refresh()
+        self._products.confirm(sku, self._stamp.value, self._stamp.read_at)
         entry = await self._products.get(sku, load) if _SKU.match(sku) else None
         if entry is None or not entry.content:
             raise _not_found(sku)
@@ -157,7 +161,8 @@ class Catalogue:
 
         started = time.monotonic()
         stored = await self._database.write(change)
-        entry = self._products.keep(sku, _entry(stored, started))
+        # The stamp changes with the commit, so the one that was read does not belong to this version.
+        entry = self._products.keep(sku, _entry(stored._replace(stamp=None), started))
         await self._shared.keep(f"product:{sku}", entry)
         _LOG.info("%s saved product %s, now version %d", operator, sku, stored.version)
         return _record(stored)
@@ -238,7 +243,8 @@ def _entry(stored: Stored | None, started: float) -> Entry:
     if stored is None:
         return Entry(b"", loaded_at=started)
     product = Product(stored.sku, stored.name, stored.price_cents, stored.currency, stored.description)
-    return Entry(_ENCODER.encode(product) if stored.active else b"", loaded_at=started, version=stored.version)
+    content = _ENCODER.encode(product) if stored.active else b""
+    return Entry(content, loaded_at=started, version=stored.version, stamp=stored.stamp)
 
 
 def _record(stored: Stored) -> Record:
