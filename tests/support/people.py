@@ -45,13 +45,13 @@ def log_in(client: httpx.Client, user: str) -> str:
 
 
 @contextmanager
-def logging_in(site: Site, user: str) -> Iterator[list[str]]:
-    """Log a user in with a new browser every few seconds. The list has each session's user, empty if it failed."""
+def logging_in(site: Site, user: str, pause: float = LOG_IN_SECONDS) -> Iterator[list[str]]:
+    """Log a user in with a new browser after each pause. The list has each session's user, empty if it failed."""
     answers: list[str] = []
     ended = threading.Event()
 
     def repeat() -> None:
-        while not ended.wait(LOG_IN_SECONDS):
+        while not ended.wait(pause):
             with browser(site) as client:
                 answers.append(log_in(client, user))
 

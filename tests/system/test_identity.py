@@ -12,7 +12,7 @@ import pytest
 
 from freehold.token import TokenError
 from tests.support import keycloak, ledger, watch
-from tests.support.people import browser, log_in, new_user, sign_up
+from tests.support.people import browser, log_in, logging_in, new_user, sign_up
 from tests.support.site import PATIENCE_SECONDS, Site
 
 SKU = "IDENTITY-1"
@@ -170,6 +170,21 @@ def test_people_log_in_while_the_provider_of_either_host_is_lost(site: Site) -> 
                 with browser(site) as client:
                     found = log_in(client, user)
         assert found == known
+
+
+@pytest.mark.slow("two minutes", "services")
+def test_no_log_in_fails_while_each_provider_restarts(site: Site) -> None:
+    """A code works only once, so no proxy repeats the request that a stopping provider has refused."""
+    user = new_user()
+    with browser(site) as client:
+        known = sign_up(client, user)
+    assert known
+    with logging_in(site, user, pause=0.1) as answers:
+        for host in site.groups["identity"]:
+            site.ask(host, "sudo systemctl restart keycloak")
+            wait_for_keycloak(site, [host])
+            time.sleep(SEEN_SECONDS)
+    assert set(answers) == {known}, f"{answers.count('')} of {len(answers)} failed"
 
 
 @pytest.mark.slow("three minutes", "services")

@@ -10,6 +10,7 @@
 
 - name: Configure the host proxy
   freehold.platform.config_files:
+    directories: [{path: /usr/local/lib/freehold}]
     files: "{{ __host_proxy_files }}"
   register: __host_proxy_written
   notify: Reload the host proxy

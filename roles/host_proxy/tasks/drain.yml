@@ -3,6 +3,5 @@
   freehold.platform.host_traffic:
     state: drained
     socket: "{{ __host_proxy_socket }}"
-    # Other proxies check Keycloak every five seconds.
-    announce_seconds: "{{ 6 if __host_proxy_host_services else 2 }}"
+    announce_seconds: "{{ __host_proxy_announce_seconds }}"
     timeout: "{{ (__host_proxy_web | map(attribute='drain_seconds') | map('int') + [10]) | max }}"

@@ -5,6 +5,8 @@ __host_proxy_certificate: "{{ topology_pki_dir }}/host_proxy.pem"
 __host_proxy_config: /etc/host-proxy/haproxy.cfg
 __host_proxy_run: /run/host-proxy
 __host_proxy_socket: "{{ __host_proxy_run }}/admin.sock"
+# Until all other proxies have noticed a drain. They check Keycloak every five seconds.
+__host_proxy_announce_seconds: "{{ 6 if __host_proxy_host_services else 2 }}"
 __host_proxy_state: "{{ __host_proxy_run }}/server-state"
 __host_proxy_started: "{{ __host_proxy_run }}/started"
 # Exists while the service takes over from another one.
@@ -72,6 +74,7 @@ __host_proxy_figures: >-
         if __host_proxy_services else []) }}
 
 __host_proxy_files:
+  - {src: withdraw.j2, dest: /usr/local/lib/freehold/withdraw, mode: "0755"}
   - {src: host-proxy.service.j2, dest: /etc/systemd/system/host-proxy.service}
   - src: haproxy.cfg.j2
     dest: "{{ __host_proxy_config }}"

@@ -56,3 +56,8 @@
   retries: 30
   delay: 1
   when: not ansible_check_mode
+
+- name: Wait until all proxies have noticed that this server is back
+  ansible.builtin.wait_for:
+    timeout: 4
+  when: not ansible_check_mode and groups['identity'] | length > 1
