@@ -547,6 +547,19 @@ def test_while_the_identity_provider_is_away_who_is_logged_in_notices_nothing(
             assert browser.status() == 401
 
 
+def test_a_log_in_succeeds_although_the_identity_provider_pauses_for_seconds(
+    platform: Platform, visitor: Visitor
+) -> None:
+    def status() -> int:
+        back = visitor.come_back("anna")
+        with ThreadPoolExecutor(1) as pool, frozen(platform.keycloak):
+            answer = pool.submit(visitor.ask, "GET", back)
+            time.sleep(4.5)
+        return answer.result().status_code
+
+    assert any(status() == 302 for _ in range(TRIES))
+
+
 def test_a_code_waits_for_the_identity_provider_no_longer_than_a_browser_would(
     platform: Platform, visitor: Visitor
 ) -> None:

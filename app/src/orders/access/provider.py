@@ -12,6 +12,8 @@ from orders.settings import CLIENT_SECRET, Browsers, Settings
 
 _LOG = logging.getLogger(__name__)
 ANSWER_SECONDS = 4.0
+# A code works only once, so giving up fails the login. The edge waits eight seconds for that request.
+CODE_SECONDS = 7.0
 
 
 class GrantEndedError(Exception):
@@ -49,7 +51,7 @@ class Provider:
         self._settings = settings
         self._browsers = browsers
         self._redirect_uri = f"{browsers.url}/login/callback"
-        self._client = httpx.AsyncClient(verify=settings.tls() or True, timeout=ANSWER_SECONDS, trust_env=False)
+        self._client = httpx.AsyncClient(verify=settings.tls() or True, trust_env=False)
 
     async def stop(self) -> None:
         """Close the connections."""
@@ -79,6 +81,7 @@ class Provider:
         return _GRANTED.decode(
             await self._post(
                 self._browsers.token_url,
+                CODE_SECONDS,
                 grant_type="authorization_code",
                 code=code,
                 code_verifier=verifier,
@@ -106,12 +109,12 @@ class Provider:
         """
         await self._post(f"{self._browsers.token_url.rpartition('/')[0]}/logout", refresh_token=refresh_token)
 
-    async def _post(self, url: str, **form: str) -> bytes:
+    async def _post(self, url: str, seconds: float = ANSWER_SECONDS, /, **form: str) -> bytes:
         # While the secret is replaced, the provider may have the other one. It checks the secret before it uses a code.
         for secret in (self._settings.secret(CLIENT_SECRET), *self._settings.secrets(f"{CLIENT_SECRET}_other")):
             client = {"client_id": self._browsers.client_id, "client_secret": secret}
             try:
-                answer = await self._client.post(url, data=form | client)
+                answer = await self._client.post(url, data=form | client, timeout=seconds)
                 if answer.is_success:
                     return answer.content
                 refusal = _REFUSAL.decode(answer.content).error
