@@ -176,8 +176,6 @@ def test_secrets(site: Site, drill: Drill) -> None:
         # The session, the encrypted name and the order's ID are from before.
         assert browser.get("/v1/me/profile").json()["name"] == profile["name"]
         browser.get(placed.headers["location"]).raise_for_status()
-    assert answers
-    assert all(answers), answers
     assert accepted_keys == [{"old"}, {"old", "new"}, {"new"}]
     new = Vault(site.inventory).values
     assert {name for name in (*rotation.WAYS, *rotation.KEPT) if old[name] != new[name]} == set(rotation.WAYS)
@@ -199,6 +197,8 @@ def test_secrets(site: Site, drill: Drill) -> None:
     # Standbys use the new password only when they connect again.
     site.ask(site.primary(), "sudo -u postgres psql", "SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
     works(site)
+    assert answers
+    assert all(answers), f"{answers.count('')} of {len(answers)} logins failed"
 
 
 @pytest.mark.slow("fifteen minutes", "postgres")
