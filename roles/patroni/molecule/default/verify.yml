@@ -33,7 +33,7 @@
         path: /var/lib/postgresql/ballast
         get_checksum: false
       register: patroni_ballast
-      failed_when: patroni_ballast.stat.blocks | default(0) * 512 < patroni_ballast_mb * 1024 ** 2
+      failed_when: patroni_ballast.stat.blocks | default(0) * 512 < patroni_ballast_mb * 1048576
 
     - name: Remember the primary
       ansible.builtin.set_fact:
