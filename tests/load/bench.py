@@ -152,7 +152,9 @@ def main() -> int:
     BUILD.mkdir(exist_ok=True)
     (BUILD / "bench.json").write_text(json.dumps(result, indent=2) + "\n", encoding="utf-8")
     report.show(result)
-    if asked.publish and not result["faults"]:
+    if asked.publish and result["faults"]:
+        print("The README is unchanged, because `orders check` found the faults above.", file=sys.stderr)
+    elif asked.publish:
         report.README.write_text(report.published(report.README.read_text(encoding="utf-8"), result), encoding="utf-8")
     return 1 if result["faults"] or any(level["platform"]["failed"] for level in result["levels"]) else 0
 
