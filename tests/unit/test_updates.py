@@ -91,6 +91,15 @@ def test_etcd_waits_for_patroni_on_every_host(other: dict[str, Any], etcd: str, 
     assert set(plan["packages"]) == ({"curl"} if reason else {"curl", "etcd-server"})
 
 
+def test_a_security_update_of_etcd_brings_an_ordinary_one_of_patroni_with_it() -> None:
+    """Debian can add etcd's change to an older version, and only Patroni's update works with it."""
+    found = {"a": host(etcd_server="3.5.16-5s"), "b": host(new_patroni="4.0.8-1", less="2")}
+    plans = update_plan(found, ["a", "b"], True)
+    assert (plans["a"]["packages"], list(plans["a"]["held"])) == ({}, ["etcd-server"])
+    assert plans["b"]["packages"] == {"patroni": "4.0.8-1"}
+    assert update_plan(found | {"a": host(etcd_server="3.5.16-5")}, ["a", "b"], True)["b"]["packages"] == {}
+
+
 def test_a_plan_is_shown_in_one_line() -> None:
     """However many packages wait."""
     plan = update_plan({"a": host(**dict.fromkeys("abcdefghij", "2")) | {"reasons": ["x", "y"]}}, [], False)["a"]

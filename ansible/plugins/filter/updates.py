@@ -17,6 +17,10 @@ def _number(version: str) -> tuple[int, ...]:
     return tuple(map(int, found[1].split("."))) if found else ()
 
 
+def _is_etcd(package: str) -> bool:
+    return package.partition("-")[0] == "etcd"
+
+
 def _why_etcd_waits(version: str, patronis: list[str], *, patroni_is_updated: bool) -> str:
     # Debian can add the change to an older version. So Patroni goes first whenever both have an update.
     if patroni_is_updated:
@@ -36,6 +40,11 @@ def update_plan(found: Mapping[str, Mapping[str, Any]], databases: list[str], se
         host: {name: one["version"] for name, one in its["packages"].items() if one["security"] or not security}
         for host, its in found.items()
     }
+    if any(_is_etcd(name) for packages in chosen.values() for name in packages):
+        # Even if only security updates are wanted: the new etcd may not answer the old Patroni.
+        for host in databases:
+            if patroni := found[host]["packages"].get("patroni"):
+                chosen[host]["patroni"] = patroni["version"]
     patronis = [found[host]["versions"]["patroni"] for host in databases if "patroni" in found[host]["versions"]]
     patroni_is_updated = any("patroni" in chosen[host] for host in databases)
     plans = {}
@@ -43,8 +52,7 @@ def update_plan(found: Mapping[str, Mapping[str, Any]], databases: list[str], se
         held = {
             name: why
             for name, version in chosen[host].items()
-            if name.partition("-")[0] == "etcd"
-            and (why := _why_etcd_waits(version, patronis, patroni_is_updated=patroni_is_updated))
+            if _is_etcd(name) and (why := _why_etcd_waits(version, patronis, patroni_is_updated=patroni_is_updated))
         }
         packages = {name: version for name, version in chosen[host].items() if name not in held}
         plans[host] = {
