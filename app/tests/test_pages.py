@@ -13,7 +13,8 @@ from servers import PASSWORD, START_SECONDS, Process, listens, wait_until
 from service import Api, Platform, Products, Workers
 
 EDGE_PORT = 9443
-FILES = [f"/static/{path.name}" for path in (Path(__file__).parents[1] / "src/orders/web/site").iterdir()]
+SITE = Path(__file__).parents[1] / "src/orders/web/site"
+FILES = [f"/static/{path.name}" for path in SITE.iterdir()]
 # For screen readers and keyboards: elements without a name, and IDs that occur twice.
 NAMELESS = """() => [...document.querySelectorAll('input, button, a[href], select, textarea, section, nav')]
   .filter(e => e.checkVisibility())
@@ -61,7 +62,7 @@ WORKBENCH = {
 
 
 class Edge(Process):
-    """HAProxy like on the edge hosts, with TLS, Keycloak and the service."""
+    """HAProxy like on the edge hosts, with TLS, Keycloak and the service. It serves one product's picture itself."""
 
     def __init__(self, platform: Platform, api: Api) -> None:
         super().__init__(platform.folder, "edge")
@@ -73,6 +74,8 @@ class Edge(Process):
             "defaults\n mode http\n timeout connect 1s\n timeout client 30s\n timeout server 30s\n"
             f"frontend users\n bind 127.0.0.1:{EDGE_PORT} ssl crt {pem} alpn h2,http/1.1\n"
             " http-request set-header X-Forwarded-Proto https\n"
+            f" http-request return content-type image/svg+xml file {SITE}/icon.svg"
+            " if { path_reg ^/files/pictures/products/[A-Z0-9-]*PICTURED$ }\n"
             " use_backend identity if { path -m beg /auth/ }\n default_backend orders\n"
             f"backend identity\n server one 127.0.0.1:{platform.keycloak.tls_port} ssl verify required"
             f" ca-file {certificates.ca} verifyhost localhost\n"
@@ -266,6 +269,21 @@ def test_everything_has_a_name_and_can_be_read(page: Page, api: Api, worker: Wor
     if folder := os.environ.get("PICTURES"):
         page.evaluate("scrollTo(0, 0)")
         page.screenshot(path=f"{folder}/storefront-{scheme}-{width}.png")
+
+
+def test_a_product_shows_its_picture_or_else_its_initials(page: Page, products: Products) -> None:
+    pictured, plain = (products.create(sku, name="Framed print") for sku in ("PICTURED", "PLAIN"))
+    asked: list[str] = []
+    page.on("request", lambda request: asked.append(request.url))
+    page.goto("/?q=framed")
+    expect(page.locator(".card", has_text=pictured).locator("img")).to_have_css("opacity", "1")
+    tile = page.locator(".card", has_text=plain).locator(".tile")
+    expect(tile).to_have_text("FP")
+    expect(tile.locator("img")).to_have_count(0)
+    page.get_by_label("Search products").fill("framed print")
+    page.wait_for_event("requestfinished", lambda request: "q=framed+print" in request.url)
+    page.wait_for_timeout(300)
+    assert sum(url.endswith(f"/{plain}") for url in asked) == 1
 
 
 def test_prices_have_the_decimal_places_of_their_currency(page: Page, products: Products) -> None:

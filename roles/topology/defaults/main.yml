@@ -211,7 +211,7 @@ topology_log_search_hosts: >-
   {{ topology_loki_hosts if query('ansible.builtin.fileglob', topology_state_dir ~ '/artifacts/oauth2-proxy-*')
   and oauth2_proxy_client_secret | default('') and oauth2_proxy_cookie_secret | default('') else [] }}
 
-# Buckets with the S3 API (docs/how-to/buckets.md). The default is a public one, to start with.
+# Buckets with the S3 API (docs/how-to/buckets.md). The default is a public one, for the sample shop's pictures.
 topology_buckets: [{name: pictures, public: true, quota_mb: 1024}]
 
 # Secret key of each bucket. Its access key is `NAME:freehold`.

@@ -540,7 +540,7 @@ argument_specs:
              if query('ansible.builtin.fileglob', topology_state_dir ~ '/artifacts/jaeger-*') else [] }}
       topology_buckets:
         description: >-
-          Buckets with the S3 API (docs/how-to/buckets.md). The default is a public one, to start with.
+          Buckets with the S3 API (docs/how-to/buckets.md). The default is a public one, for the sample shop's pictures.
         type: list
         elements: dict
         default: [{name: pictures, public: true, quota_mb: 1024}]

@@ -1,6 +1,7 @@
 // The storefront. It uses only the public API.
 
 const PAGE = 24;
+const PICTURES = "/files/pictures/products/";
 const WATCH_SECONDS = 60;
 const STEPS = ["accepted", "settled", "shipped", "delivered"];
 const WRONG = ["refused", "cancelled"];
@@ -106,6 +107,7 @@ async function showProducts(after = "") {
 function card(product) {
   const tile = make("div", { className: "tile", ariaHidden: "true" }, initials(product.name));
   tile.style.setProperty("--hue", hue(product.sku));
+  if (!withoutPicture.has(product.sku)) tile.append(picture(product.sku));
   const add = make("button", { type: "button", className: "quiet" }, "Add", make("span", { className: "unseen" }, ` ${product.name} to the basket`));
   add.addEventListener("click", () => put(product, (basket.get(product.sku)?.quantity ?? 0) + 1));
   return make("li", { className: "card" }, tile,
@@ -113,6 +115,16 @@ function card(product) {
       make("h3", {}, product.name),
       make("span", { className: "sku" }, product.sku),
       make("div", { className: "buy" }, make("span", { className: "price" }, money(product.price_cents, product.currency)), add)));
+}
+
+const withoutPicture = new Set();
+
+/** Create a product's picture from the public bucket. It covers the initials once it has loaded. */
+function picture(sku) {
+  const image = make("img", { alt: "", loading: "lazy", src: PICTURES + encodeURIComponent(sku) });
+  image.addEventListener("load", () => image.classList.add("loaded"));
+  image.addEventListener("error", () => { withoutPicture.add(sku); image.remove(); });
+  return image;
 }
 
 const initials = (name) => name.split(/\s+/).filter(Boolean).slice(0, 2).map((word) => [...word][0].toUpperCase()).join("");
