@@ -19,6 +19,12 @@ RATE = 10
 MAX_SECONDS = 3600
 SETTLE_SECONDS = 120
 WHOLE_SECONDS = 120
+# The shop accepts only a public address. This one is a sink (RFC 7534), and gets nothing: the owner places no order.
+WEBHOOK = {"url": "https://192.175.48.1/orders", "types": ["order.shipped"], "description": "Größe"}
+PROFILE = {
+    "name": "Ada Byron",
+    "address": {"lines": ["1 Main Street"], "postal_code": "1", "city": "X", "country": "US"},
+}
 
 pytestmark = pytest.mark.slow("longer than two runs of `make up`", "upgrade")
 
@@ -36,8 +42,14 @@ def whose(client: httpx.Client) -> str:
     return str(answer.json()["subject"])
 
 
+def stored(site: Site, client: httpx.Client) -> list[object]:
+    """Return a user's webhooks, their encrypted secrets, and the profile, which has the same key."""
+    shown = [client.get(path).raise_for_status().json() for path in ("/v1/webhooks", "/v1/me/profile")]
+    return [*shown, site.sql("SELECT id, secret FROM webhook_endpoint")]
+
+
 def test_an_upgrade_loses_nothing_and_fails_no_request(site: Site) -> None:
-    """Orders, sessions, users, secrets and hosts are the same afterwards."""
+    """Orders, sessions, users, webhooks, secrets and hosts are the same afterwards."""
     ledger.stock_up(site, SKUS)
     hosts = {host.name: host.address for host in site.lab.hosts()}
     former, user = secrets(site), new_user()
@@ -46,9 +58,14 @@ def test_an_upgrade_loses_nothing_and_fails_no_request(site: Site) -> None:
     with browser(site) as client:
         subject = sign_up(client, user)
         assert subject
+        own = {"Origin": site.url, "If-None-Match": "*"}
+        client.post("/v1/webhooks", json=WEBHOOK, headers=own).raise_for_status()
+        client.put("/v1/me/profile", json=PROFILE, headers=own).raise_for_status()
+        before = stored(site, client)
         load = Load(site, SKUS, rate=RATE, most_seconds=MAX_SECONDS, name="upgrade", mixed=True)
         load.during(up)
         assert whose(client) == subject, "the session from before the upgrade is gone"
+        assert stored(site, client) == before
     with browser(site) as client:
         assert log_in(client, user) == subject
     health.wait_until_whole(site, WHOLE_SECONDS)
