@@ -54,14 +54,19 @@ def works(site: Site) -> None:
     freehold("status")
 
 
+def hand_over(site: Site, host: str) -> None:
+    """Make a host the PostgreSQL primary."""
+    if site.primary() != host:
+        site.ask(host, f"sudo patronictl -c /etc/freehold/patroni/patroni.yml switchover --candidate {host} --force")
+    health.wait_until_whole(site)
+
+
 def test_switchover(site: Site, drill: Drill) -> None:
     """Another host becomes the PostgreSQL primary."""
     primary = site.primary()
     candidate = next(host for host in site.groups["data"] if host != primary)
     with drill("switchover"):
-        command = f"sudo patronictl -c /etc/freehold/patroni/patroni.yml switchover --candidate {candidate} --force"
-        site.ask(primary, command)
-        health.wait_until_whole(site)
+        hand_over(site, candidate)
     assert site.primary() == candidate
 
 
@@ -90,14 +95,20 @@ def test_restart(site: Site, drill: Drill) -> None:
 
 @pytest.mark.slow("ten minutes", "drills")
 def test_update(site: Site, drill: Drill) -> None:
-    """Every host gets new packages of its stores and proxies, and reboots."""
+    """Every host gets new packages of its stores and proxies, and reboots. The leaders come last."""
     hosts, names = site.groups["data"], [name for group in PACKAGES.values() for name in group]
     booted = site.ask_all(site.addresses, BOOTED)
     before = {host: packages.versions(site, host, names) for host in hosts}
+    # The order of the inventory would update this host first.
+    primary = hosts[0]
+    hand_over(site, primary)
+    leaders = list(dict.fromkeys([site.vip_holder(), primary]))
     with packages.published(site, hosts, names), drill("update"):
         printed = freehold("update", "--reboot", seconds=LONG_SECONDS)
     assert printed.splitlines()[-len(site.addresses) :] == [f"{host}: up to date" for host in sorted(site.addresses)]
-    assert changed(booted, site.ask_all(site.addresses, BOOTED)) == set(site.addresses)
+    rebooted = site.ask_all(site.addresses, BOOTED)
+    assert changed(booted, rebooted) == set(site.addresses)
+    assert sorted(rebooted, key=lambda host: int(rebooted[host].split()[-1]))[-len(leaders) :] == leaders
     for host in hosts:
         assert changed(before[host], packages.versions(site, host, names)) == set(names)
     works(site)
