@@ -7,7 +7,7 @@ import time
 import uuid
 from collections.abc import Iterator
 from contextlib import closing
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 
 import pytest
 
@@ -95,6 +95,35 @@ def test_the_nightly_test_notices_missing_wal_until_the_next_backup(site: Site) 
     watch.wait_for(lambda: [] if watch.query(site, recorded) else [recorded])
 
 
+@pytest.mark.slow("two minutes", "backups")
+def test_backups_are_encrypted_and_incremental_until_a_full_one_is_due_and_expire(site: Site) -> None:
+    host, pgbackrest = site.primary(), "sudo -u postgres pgbackrest --stanza=main --repo=1"
+    expired, kept = (f"{datetime.now(UTC) - timedelta(days):%Y%m%dT%H%M%SZ}.tar.gz" for days in (14.1, 13.9))
+    for name in (expired, kept):
+        site.ask(host, f"{RCLONE} touch buckets:platform/{name}")
+    on_primary(site, "back-up")
+    site.ask(host, "sudo sed -i -E 's/(\"full_days\": )[^,}]+/\\10/' /etc/freehold/backup/settings.json")
+    try:
+        on_primary(site, "back-up")
+    finally:
+        watch.configure("backup", "data")
+    *_, incremental, full = json.loads(site.ask(host, f"{pgbackrest} info --output=json"))[0]["backup"]
+    assert (incremental["type"], full["type"]) == ("incr", "full")
+    manifest = f"buckets-plain:postgresql/backup/main/{full['label']}/backup.manifest"
+    assert site.ask(host, f"{RCLONE} cat --head 8 {manifest}") == "Salted__"
+    # pgBackRest takes the age of a backup from the database's clock, so no test can make an old one.
+    options = site.ask(host, f"{pgbackrest} expire --dry-run --log-level-console=info").split()
+    assert {"--repo1-retention-full=14", "--repo1-retention-full-type=time"} <= set(options)
+    names = sorted(site.ask(host, f"{RCLONE} lsf buckets:platform").split())
+    assert names[0] == kept
+    site.ask(host, f"{RCLONE} deletefile buckets:platform/{kept}")
+    snapshot = f"""
+        set -e; cd "$(mktemp -d)"; {RCLONE} cat buckets:platform/{names[-1]} | tar -xz ./etcd.db
+        etcdctl snapshot status etcd.db >&2; grep -ac /service/freehold/leader etcd.db; rm etcd.db
+    """
+    assert int(site.ask(host, snapshot))
+
+
 @pytest.mark.slow("five minutes", "backups")
 def test_an_s3_address_as_the_second_place_gets_everything_and_may_fail(site: Site) -> None:
     """The address is that of one host's gateway, so that the place can fail alone."""
@@ -118,6 +147,14 @@ def test_an_s3_address_as_the_second_place_gets_everything_and_may_fail(site: Si
         assert set(on_primary(site, "back-up").values()) == {""}
         assert site.ask(server, f"{RCLONE} cat offsite:replaced --include {name}") == "private words\n"
         assert on_primary(site, "test") == {"test buckets": "", "test offsite": ""}
+        moment = note(site, "early")
+        note(site, "late")
+        try:
+            freehold("restore", "--to", moment, "--from", "offsite", "--host", server)
+            assert site.ask(server, COPY, NOTES) == "early\n"
+            assert "/offsite.conf" in site.ask(server, COPY, "SHOW restore_command")
+        finally:
+            site.ask(server, "sudo freehold-backup remove-copy")
 
         site.ask(server, "sudo systemctl stop swift-gateway")
         for text in ("a", "b", "c"):
