@@ -14,6 +14,7 @@ from freehold.errors import UserError, WrongValueError
 from freehold.progress import CommandError
 from freehold.recovery_sheet import Sheet
 from freehold.vault import Vault, changed
+from tests.support import plugins
 
 ROOT = paths.HOME
 NAME = "production"
@@ -22,6 +23,10 @@ NAME = "production"
 def test_each_secret_is_replaced_or_has_a_reason_to_stay() -> None:
     """A new secret must not be forgotten."""
     assert sorted([*rotation.WAYS, *rotation.KEPT]) == sorted(specs.secrets())
+
+
+def test_the_command_and_the_roles_keep_further_keys_in_the_same_secrets() -> None:
+    assert plugins.load("filter/rotation").OTHER_KEYS == rotation.OTHERS
 
 
 @pytest.mark.parametrize(
