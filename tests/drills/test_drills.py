@@ -182,10 +182,10 @@ def test_secrets(site: Site, drill: Drill) -> None:
         own = {"Origin": site.url, "If-None-Match": "*", "Idempotency-Key": uuid.uuid4().hex}
         browser.put("/v1/me/profile", json=profile, headers=own).raise_for_status()
         placed = browser.post("/v1/orders", json={"lines": [{"sku": SKUS[0], "quantity": 1}]}, headers=own)
-        with people.logging_in(site, user) as answers, buckets.trying_keys(site) as accepted_keys:
+        with people.logging_in(site, user, in_use=browser) as answers, buckets.trying_keys(site) as accepted_keys:
             freehold("secrets", "rotate", seconds=LONG_SECONDS)
         # The session, the encrypted name and the order's ID are from before.
-        assert browser.get("/v1/me/profile").json()["name"] == profile["name"]
+        assert browser.get("/v1/me/profile").raise_for_status().json()["name"] == profile["name"]
         browser.get(placed.headers["location"]).raise_for_status()
     assert accepted_keys == [{"old"}, {"old", "new"}, {"new"}]
     new = Vault(site.inventory).values

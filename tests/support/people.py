@@ -45,8 +45,13 @@ def log_in(client: httpx.Client, user: str) -> str:
 
 
 @contextmanager
-def logging_in(site: Site, user: str, pause: float = LOG_IN_SECONDS) -> Iterator[list[str]]:
-    """Log a user in with a new browser after each pause. The list has each session's user, empty if it failed."""
+def logging_in(
+    site: Site, user: str, pause: float = LOG_IN_SECONDS, in_use: httpx.Client | None = None
+) -> Iterator[list[str]]:
+    """Log a user in with a new browser after each pause. The list has each session's user, empty if it failed.
+
+    The browser `in_use` keeps asking with the session that it has, which would end if it were idle for too long.
+    """
     answers: list[str] = []
     ended = threading.Event()
 
@@ -54,6 +59,8 @@ def logging_in(site: Site, user: str, pause: float = LOG_IN_SECONDS) -> Iterator
         while not ended.wait(pause):
             with browser(site) as client:
                 answers.append(log_in(client, user))
+            if in_use:
+                answers.append(in_use.get("/v1/me").json().get("subject", ""))
 
     with ThreadPoolExecutor(1) as pool:
         repeating = pool.submit(repeat)
