@@ -27,6 +27,7 @@ def bearable_rate(idle: float, share: float, taken: Mapping[float, float]) -> fl
         return 0
     (fewer, first), (most, second) = sorted(taken.items())
     room = share * idle
-    if room < first:
+    # A rate that left nothing idle may need much more than it got, so it says nothing about further requests.
+    if room < first or idle - second < LEAST_IDLE / 2:
         return fewer * room / first
     return fewer + (most - fewer) * (room - first) / max(second - first, 0.01)
