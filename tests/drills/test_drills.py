@@ -108,7 +108,7 @@ def test_update(site: Site, drill: Drill) -> None:
     assert printed.splitlines()[-len(site.addresses) :] == [f"{host}: up to date" for host in sorted(site.addresses)]
     rebooted = site.ask_all(site.addresses, BOOTED)
     assert changed(booted, rebooted) == set(site.addresses)
-    assert sorted(rebooted, key=lambda host: int(rebooted[host].split()[-1]))[-len(leaders) :] == leaders
+    assert sorted(rebooted, key=lambda host: int(str(rebooted[host]).split()[-1]))[-len(leaders) :] == leaders
     for host in hosts:
         assert changed(before[host], packages.versions(site, host, names)) == set(names)
     works(site)

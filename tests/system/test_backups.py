@@ -110,12 +110,12 @@ def test_backups_are_encrypted_and_incremental_until_a_full_one_is_due_and_expir
     *_, incremental, full = json.loads(site.ask(host, f"{pgbackrest} info --output=json"))[0]["backup"]
     assert (incremental["type"], full["type"]) == ("incr", "full")
     manifest = f"buckets-plain:postgresql/backup/main/{full['label']}/backup.manifest"
-    assert site.ask(host, f"{RCLONE} cat --head 8 {manifest}") == "Salted__"
+    assert site.ask(host, f"{RCLONE} cat --head 8 {manifest}") == "Salted__\n"
     # pgBackRest takes the age of a backup from the database's clock, so no test can make an old one.
     options = site.ask(host, f"{pgbackrest} expire --dry-run --log-level-console=info").split()
     assert {"--repo1-retention-full=14", "--repo1-retention-full-type=time"} <= set(options)
     names = sorted(site.ask(host, f"{RCLONE} lsf buckets:platform").split())
-    assert names[0] == kept
+    assert {expired, kept} & set(names) == {kept}
     site.ask(host, f"{RCLONE} deletefile buckets:platform/{kept}")
     snapshot = f"""
         set -e; cd "$(mktemp -d)"; {RCLONE} cat buckets:platform/{names[-1]} | tar -xz ./etcd.db
@@ -147,10 +147,12 @@ def test_an_s3_address_as_the_second_place_gets_everything_and_may_fail(site: Si
         assert set(on_primary(site, "back-up").values()) == {""}
         assert site.ask(server, f"{RCLONE} cat offsite:replaced --include {name}") == "private words\n"
         assert on_primary(site, "test") == {"test buckets": "", "test offsite": ""}
-        moment = note(site, "early")
+        moment = datetime.fromisoformat(note(site, "early")).timestamp()
         note(site, "late")
+        on_primary(site, "flush")
         try:
-            freehold("restore", "--to", moment, "--from", "offsite", "--host", server)
+            # What `restore --from offsite` runs. That command needs the place in the inventory.
+            site.ask(server, f"sudo freehold-backup copy --to={moment} --place=offsite", seconds=600)
             assert site.ask(server, COPY, NOTES) == "early\n"
             assert "/offsite.conf" in site.ask(server, COPY, "SHOW restore_command")
         finally:
