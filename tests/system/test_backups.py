@@ -118,8 +118,9 @@ def test_backups_are_encrypted_and_incremental_until_a_full_one_is_due_and_expir
     assert {expired, kept} & set(names) == {kept}
     site.ask(host, f"{RCLONE} deletefile buckets:platform/{kept}")
     snapshot = f"""
-        set -e; cd "$(mktemp -d)"; {RCLONE} cat buckets:platform/{names[-1]} | tar -xz ./etcd.db
-        etcdctl snapshot status etcd.db >&2; grep -ac /service/freehold/leader etcd.db; rm etcd.db
+        set -e; cd "$(mktemp -d)"; {RCLONE} copyto buckets:platform/{names[-1]} "$PWD/archive" >&2
+        sudo cat archive | tar -xz ./etcd.db
+        etcdctl snapshot status etcd.db >&2; grep -ac /service/freehold/leader etcd.db; rm -f archive etcd.db
     """
     assert int(site.ask(host, snapshot))
 
