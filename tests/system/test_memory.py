@@ -10,7 +10,8 @@ def test_postgresql_and_etcd_are_protected_but_sessions_are_not(site: Site) -> N
     host = site.groups["data"][0]
     assert site.ask(host, "systemctl show --value --property=OOMScoreAdjust patroni etcd").split() == ["-800"] * 2
     script = """
-        score=/proc/$(head -n 1 /var/lib/postgresql/*/*/postmaster.pid)/oom_score_adj
+        folder=$(sudo -u postgres psql -XAtc 'SHOW data_directory')
+        score=/proc/$(head -n 1 "$folder/postmaster.pid")/oom_score_adj
         before=$(cat "$score")
         echo 300 >"$score"
         sudo -u postgres psql -XAtc "SELECT pg_read_file('/proc/self/oom_score_adj')"
