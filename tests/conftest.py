@@ -80,12 +80,6 @@ def mixed_rate(site: sites.Site) -> float:
     return _borne(site, REQUESTS, REQUESTS_SHARE, mixed=True)
 
 
-@pytest.fixture(scope="session")
-def drill_rate(site: sites.Site) -> float:
-    """Return the mixed requests per second that leave room for hosts that restart their programs."""
-    return _borne(site, REQUESTS, ORDERS_SHARE, mixed=True)
-
-
 def _borne(site: sites.Site, probes: tuple[float, float], share: float, *, mixed: bool = False) -> float:
     """Return the requests per second that take this share of the CPU time that the lab at rest leaves idle.
 

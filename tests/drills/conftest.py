@@ -25,14 +25,14 @@ Drill = Callable[..., AbstractContextManager[None]]
 
 
 @pytest.fixture
-def drill(site: Site, drill_rate: float) -> Drill:
+def drill(site: Site, mixed_rate: float) -> Drill:
     """Return what sends requests while a block works. None may fail, and the platform must be whole afterwards."""
 
     @contextmanager
     def under_load(name: str, *, only_orders: bool = False) -> Iterator[None]:
         health.wait_until_whole(site)
         ledger.stock_up(site, SKUS)
-        rate = min(RATE, drill_rate) * (ORDERS_SHARE if only_orders else 1)
+        rate = min(RATE, mixed_rate) * (ORDERS_SHARE if only_orders else 1)
         load = Load(site, SKUS, rate=rate, name=f"drill-{name}", mixed=not only_orders)
         with load.running():
             time.sleep(CALM_SECONDS)
