@@ -280,8 +280,8 @@ def test_a_product_shows_its_picture_or_else_its_initials(page: Page, products: 
     tile = page.locator(".card", has_text=plain).locator(".tile")
     expect(tile).to_have_text("FP")
     expect(tile.locator("img")).to_have_count(0)
-    page.get_by_label("Search products").fill("framed print")
-    page.wait_for_event("requestfinished", lambda request: "q=framed+print" in request.url)
+    with page.expect_request_finished(lambda request: "q=framed+print" in request.url):
+        page.get_by_label("Search products").fill("framed print")
     page.wait_for_timeout(300)
     assert sum(url.endswith(f"/{plain}") for url in asked) == 1
 
