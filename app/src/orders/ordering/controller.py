@@ -36,6 +36,7 @@ from orders.ordering.service import Orders
 
 MOST_BYTES = 16384
 _NO_STORE = {"Cache-Control": "no-store"}
+_JSON = {**_NO_STORE, "Content-Type": "application/json"}
 _NO_OPERATOR = "The role `operator` is required."
 _NO_ROLE = "The role `customer` or `operator` is required."
 _UNKNOWN_CALLER = "The access token or session is missing or invalid."
@@ -110,6 +111,10 @@ def _changes(s403: str, before: str) -> dict[int, ResponseSpec]:
     )
 
 
+def _found(content: bytes) -> Ready[Any]:
+    return Ready(content, status_code=200, headers=_JSON)
+
+
 def _changed(content: Any) -> Response[Order]:  # noqa: ANN401
     return Response(content, media_type="application/json", headers=_NO_STORE)
 
@@ -159,10 +164,11 @@ class OrderController(Controller):
         """
         order = parse_order(request.headers, await request.body())
         identifier = await orders.place(request.user.subject, idempotency_key, order)
-        headers = {"Location": f"/v1/orders/{identifier}", **_NO_STORE, "Content-Type": "application/json"}
+        headers = {"Location": f"/v1/orders/{identifier}", **_JSON}
         return Ready(_ENCODER.encode(Accepted(identifier)), status_code=202, headers=headers)
 
-    @get(
+    @Frequent(
+        http_method="GET",
         access=Access.CUSTOMER,
         security=BEARER,
         operation_id="ListOrders",
@@ -176,16 +182,15 @@ class OrderController(Controller):
     )
     async def list_orders(
         self,
-        caller: NamedDependency[Caller],
+        request: Request[Caller, Any, Any],
         orders: NamedDependency[Orders],
         after: Annotated[
             str, QueryParameter(pattern=CURSOR_PATTERN, description="`next` of the previous page. Default: first page.")
         ] = "",
         limit: Annotated[int, QueryParameter(ge=1, le=200)] = 50,
-    ) -> Response[OrderPage]:
+    ) -> Ready[OrderPage]:
         """Return your processed orders, newest first. Orders that are still queued are not included."""
-        content: Any = await orders.page(caller.subject, after=after, limit=limit)
-        return Response(content, media_type="application/json", headers=_NO_STORE)
+        return _found(await orders.page(request.user.subject, after=after, limit=limit))
 
     @get(
         "/search",
@@ -219,8 +224,9 @@ class OrderController(Controller):
         content: Any = await orders.search(customer_id=customer, state=state, since=since, after=after, limit=limit)
         return Response(content, media_type="application/json", headers=_NO_STORE)
 
-    @get(
+    @Frequent(
         "/{order_id:str}",
+        http_method="GET",
         access=Access.CUSTOMER | Access.OPERATOR,
         security=BEARER,
         operation_id="GetOrder",
@@ -233,15 +239,15 @@ class OrderController(Controller):
         ),
     )
     async def get_order(
-        self, caller: NamedDependency[Caller], orders: NamedDependency[Orders], order_id: FromPath[str]
-    ) -> Response[Order]:
+        self, request: Request[Caller, Any, Any], orders: NamedDependency[Orders], order_id: FromPath[str]
+    ) -> Ready[Order]:
         """Return an order with its state, and the reason if it was refused. Customers see only their own orders.
 
         While an order is queued, only its state `accepted` is shown, to anyone who has its ID. The ID cannot be
         guessed.
         """
-        content: Any = await orders.find(order_id, None if Access.OPERATOR in caller.roles else caller.subject)
-        return Response(content, media_type="application/json", headers=_NO_STORE)
+        caller = request.user
+        return _found(await orders.find(order_id, None if Access.OPERATOR in caller.roles else caller.subject))
 
     @post(
         "/{order_id:str}/cancellation",
