@@ -64,6 +64,12 @@ def test_a_copy_has_a_table_as_it_was_before_it_was_dropped(site: Site) -> None:
         site.ask(host, "sudo freehold-backup remove-copy")
 
 
+def test_an_operator_s_rclone_passes_every_byte_through(site: Site) -> None:
+    name = f"buckets:replaced/{uuid.uuid4().hex}"
+    script = f"printf ' \\377\\000\\r\\n' | {RCLONE} rcat {name} && {RCLONE} cat {name} | od -An -tx1"
+    assert site.ask(site.primary(), f"{script} && {RCLONE} deletefile {name}").split() == ["20", "ff", "00", "0d", "0a"]
+
+
 @pytest.mark.slow("a minute", "backups")
 def test_a_restore_that_cannot_work_leaves_the_database_running(site: Site) -> None:
     started = site.sql("SELECT pg_postmaster_start_time()")
@@ -110,7 +116,7 @@ def test_backups_are_encrypted_and_incremental_until_a_full_one_is_due_and_expir
     *_, incremental, full = json.loads(site.ask(host, f"{pgbackrest} info --output=json"))[0]["backup"]
     assert (incremental["type"], full["type"]) == ("incr", "full")
     manifest = f"buckets-plain:postgresql/backup/main/{full['label']}/backup.manifest"
-    assert site.ask(host, f"{RCLONE} cat --head 8 {manifest}") == "Salted__\n"
+    assert site.ask(host, f"{RCLONE} cat --head 8 {manifest}") == "Salted__"
     # pgBackRest takes the age of a backup from the database's clock, so no test can make an old one.
     options = site.ask(host, f"{pgbackrest} expire --dry-run --log-level-console=info").split()
     assert {"--repo1-retention-full=14", "--repo1-retention-full-type=time"} <= set(options)
@@ -142,11 +148,11 @@ def test_an_s3_address_as_the_second_place_gets_everything_and_may_fail(site: Si
         with closing(buckets.client(buckets.access(buckets.PUBLIC))) as s3:
             s3.put_object(Bucket=buckets.PUBLIC, Key=name, Body=b"private words")
             assert set(on_primary(site, "back-up").values()) == {""}
-            assert site.ask(server, f"{RCLONE} cat offsite:objects/pictures/{name}") == "private words\n"
+            assert site.ask(server, f"{RCLONE} cat offsite:objects/pictures/{name}") == "private words"
             assert "private" not in site.ask(server, f"{RCLONE} cat offsite-plain:objects/pictures/{name}.bin")
             s3.delete_object(Bucket=buckets.PUBLIC, Key=name)
         assert set(on_primary(site, "back-up").values()) == {""}
-        assert site.ask(server, f"{RCLONE} cat offsite:replaced --include {name}") == "private words\n"
+        assert site.ask(server, f"{RCLONE} cat offsite:replaced --include {name}") == "private words"
         assert on_primary(site, "test") == {"test buckets": "", "test offsite": ""}
         moment = datetime.fromisoformat(note(site, "early")).timestamp()
         note(site, "late")

@@ -11,7 +11,7 @@ from contextlib import suppress
 from typing import Any
 
 from . import files, repository, restores, schedule, upgrades
-from .host import OFFSITE, RECOVERING, BackupError, pgbackrest, primary_timeline, rclone, settings
+from .host import OFFSITE, RECOVERING, BackupError, pgbackrest, primary_timeline, rclone_for_operator, settings
 from .instance import Instance
 
 
@@ -89,8 +89,7 @@ def main() -> int | str:
     parser.add_argument("--place", choices=["", *settings()["places"]], help="restore only from this place")
     try:
         if sys.argv[1:2] == ["rclone"]:
-            print(rclone(*sys.argv[2:]))
-            return 0
+            return rclone_for_operator(*sys.argv[2:])
         given = parser.parse_args()
         places = [given.place] if given.place else settings()["places"]
         result = commands[given.command]()

@@ -17,6 +17,7 @@ CONFIG, STATE = Path("/etc/freehold/backup"), Path("/var/lib/freehold-backup")
 # Exists during a disaster recovery. A backup would replace good data at the second place with what is here so far.
 RECOVERING = STATE / "recovering"
 OWN, OFFSITE = "buckets", "offsite"
+_RCLONE = ("rclone", "--contimeout=15s", "--low-level-retries=3", "--retries=2", "--buffer-size=1M")
 
 
 class BackupError(Exception):
@@ -28,6 +29,10 @@ def settings() -> dict[str, Any]:
     """Return what the role has written."""
     found: dict[str, Any] = json.loads((CONFIG / "settings.json").read_text(encoding="utf-8"))
     return found
+
+
+def _environment(home: str) -> dict[str, str]:
+    return {"PATH": f"{settings()['bin_dir']}:{os.defpath}", "HOME": home, "LC_ALL": "C.UTF-8"}
 
 
 def run(*command: object, as_postgres: bool = False, stdin: str = "", env: dict[str, str] | None = None) -> str:
@@ -42,7 +47,7 @@ def run(*command: object, as_postgres: bool = False, stdin: str = "", env: dict[
         errors="replace",
         check=False,
         cwd="/",
-        env={"PATH": f"{settings()['bin_dir']}:{os.defpath}", "HOME": home, "LC_ALL": "C.UTF-8", **(env or {})},
+        env=_environment(home) | (env or {}),
     )
     if done.returncode:
         raise BackupError(f"{command[0]}: {last_lines(done.stdout + done.stderr)}")
@@ -95,8 +100,12 @@ def _rclone_environment() -> dict[str, str]:
 
 def rclone(*words: object, stdin: str = "") -> str:
     """Run rclone."""
-    options = ["--quiet", "--contimeout=15s", "--low-level-retries=3", "--retries=2", "--buffer-size=1M"]
-    return run("rclone", *options, *words, stdin=stdin, env=_rclone_environment())
+    return run(*_RCLONE, "--quiet", *words, stdin=stdin, env=_rclone_environment())
+
+
+def rclone_for_operator(*words: str) -> int:
+    """Run rclone in the caller's folder, with the caller's input and output. Return its exit status."""
+    return subprocess.run([*_RCLONE, *words], check=False, env=_environment("/root") | _rclone_environment()).returncode
 
 
 def names(folder: str) -> list[str]:
