@@ -245,7 +245,7 @@ class Postgres(Process):
             "server_tls_sslmode = require\n"
             f"client_tls_cert_file = {self._certificates.certificate}\nserver_login_retry = 1\nmax_client_conn = 300\n"
             f"server_connect_timeout = 2\nunix_socket_dir =\nlog_connections = 0\nlog_disconnections = 0\n"
-            "ignore_startup_parameters = extra_float_digits,options\n"
+            "ignore_startup_parameters = extra_float_digits,options\nadmin_users = orders_owner\n"
         )
         self.pooler.spawn(["/usr/sbin/pgbouncer", str(configuration)], user="postgres")
         wait_until(lambda: listens(self.pooler_port), "PgBouncer")
@@ -266,6 +266,12 @@ class Postgres(Process):
         """Connect as the superuser, without the pooler."""
         conninfo = f"host={self.folder} port={self.port} user=postgres dbname={database}"
         return psycopg.connect(conninfo, autocommit=True)
+
+    def tell_pooler(self, command: str) -> None:
+        """Run a command in PgBouncer's console."""
+        conninfo = f"host=127.0.0.1 port={self.pooler_port} user=orders_owner password={PASSWORD} dbname=pgbouncer"
+        with psycopg.connect(conninfo, autocommit=True) as connection:
+            connection.execute(command)
 
     def make_database(self, name: str) -> None:
         """Create an empty database for the service, as the platform does."""

@@ -27,7 +27,7 @@ from psycopg import AsyncConnection
 from orders.events.repository import EventRepository
 from orders.events.schemas import CUSTOMER_HEADER, EXCHANGE, ORDER_HEADER, Record
 from orders.settings import Settings, SettingsError
-from orders.stores.postgres import deadline
+from orders.stores.postgres import allow_preparing, deadline
 from orders.stores.rabbitmq import Link
 from orders.telemetry import metrics
 
@@ -250,8 +250,9 @@ class Relay:
     async def _connect(self) -> AsyncConnection:
         if self._connection is None or self._connection.closed:
             self._connection = await AsyncConnection.connect(
-                self._settings.conninfo(self._settings.database_url), autocommit=True, prepare_threshold=None
+                self._settings.conninfo(self._settings.database_url), autocommit=True
             )
+            await allow_preparing(self._connection)
         return self._connection
 
     async def _disconnect(self) -> None:

@@ -40,21 +40,21 @@ class EventRepository:
 
     async def waiting(self) -> Waiting | None:
         """Return data about the oldest unpublished event, or None. Locks and writes nothing."""
-        row: tuple[float, bool] | None = await (await self._connection.execute(_WAITING)).fetchone()
+        row: tuple[float, bool] | None = await (await self._connection.execute(_WAITING, prepare=True)).fetchone()
         return Waiting(*row) if row else None
 
     async def lock(self) -> tuple[str, int] | None:
         """Lock the cursor until the end of the transaction, and return it. Return None if another worker has it."""
-        row: tuple[str, int] | None = await (await self._connection.execute(_LOCK)).fetchone()
+        row: tuple[str, int] | None = await (await self._connection.execute(_LOCK, prepare=True)).fetchone()
         return row
 
     async def due(self, after: tuple[str, int], limit: int) -> list[Record]:
         """Return up to `limit` events after a cursor, in the order in which they must be published."""
-        return [_record(row) async for row in await self._connection.execute(_DUE, (*after, limit))]
+        return [_record(row) async for row in await self._connection.execute(_DUE, (*after, limit), prepare=True)]
 
     async def move(self, published: Record) -> None:
         """Move the cursor behind an event."""
-        await self._connection.execute(_MOVE, (published.xid, published.number))
+        await self._connection.execute(_MOVE, (published.xid, published.number), prepare=True)
 
     async def history(self, order_id: UUID) -> Sequence[Record]:
         """Return all events of an order, oldest first."""

@@ -65,7 +65,7 @@ class OrderRepository:
 
     async def get(self, identifier: UUID) -> Owned | None:
         """Return the order, or None if it is not processed yet, or this replica does not have it yet."""
-        cursor = await self._connection.execute(_GET, (identifier.bytes[:CONTENT_BYTES],))
+        cursor = await self._connection.execute(_GET, (identifier.bytes[:CONTENT_BYTES],), prepare=True)
         row: _Row | None = await cursor.fetchone()
         return Owned(row[0], msgspec.structs.replace(_order(row), id=identifier)) if row else None
 
@@ -99,7 +99,7 @@ class OrderRepository:
 
     async def page(self, customer_id: str, *, before: tuple[datetime, UUID], limit: int) -> list[Order]:
         """Return up to `limit` processed orders of a customer before a time and ID, newest first."""
-        cursor = await self._connection.execute(PAGE, (customer_id, *before, limit))
+        cursor = await self._connection.execute(PAGE, (customer_id, *before, limit), prepare=True)
         return [_order(row) async for row in cursor]
 
 

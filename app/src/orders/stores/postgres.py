@@ -6,6 +6,7 @@ Reads go to a replica, or to the primary if no replica responds. Writes go to th
 import asyncio
 import os
 import socket
+import sys
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import AsyncExitStack, asynccontextmanager, contextmanager, suppress
 from functools import cached_property
@@ -30,6 +31,9 @@ REPLICAS_REST_SECONDS = 1.0
 # Connections are renewed this often, so that a new read replica or a reloaded host proxy soon gets its share of them.
 CONNECTION_SECONDS = 120.0
 
+# If PgBouncer keeps a client's prepared statements for all server connections, it gives them names of its own.
+_IS_RENAMED = "SELECT FROM pg_prepared_statements WHERE statement = current_query() AND name LIKE 'PGBOUNCER%'"
+
 
 def _sever(connection: AsyncConnection) -> None:
     # Cancelling the query would wait for the server, which is what does not respond.
@@ -45,6 +49,19 @@ def deadline(connection: AsyncConnection, seconds: float) -> Iterator[None]:
         yield
     finally:
         timer.cancel()
+
+
+async def allow_preparing(connection: AsyncConnection) -> None:
+    """Let a new connection prepare the statements that ask for it, if its pooler supports that.
+
+    With another pooler, a later transaction could get a server connection that does not know the statement.
+    """
+    connection.prepare_threshold = sys.maxsize
+    with deadline(connection, QUERY_SECONDS):
+        async with connection.transaction():
+            if not (await connection.execute(_IS_RENAMED, prepare=True)).rowcount:
+                connection.prepare_threshold = None
+                await connection.execute("DEALLOCATE ALL")
 
 
 async def _check(connection: AsyncConnection) -> None:
@@ -83,14 +100,14 @@ class Database:
     """Owns the connection pools. Callers only get a connection."""
 
     def __init__(self, settings: Settings) -> None:
-        # prepare_threshold=None: prepared statements do not work with a pooler in transaction mode.
         # reconnect_timeout is short because the pool backs off until then, and would miss the end of a failover.
         def pool(
             name: str, url: str, *, check: Callable[[AsyncConnection], Awaitable[None]] | None
         ) -> AsyncConnectionPool:
             return _Pool(
                 lambda: settings.conninfo(url),
-                kwargs={"prepare_threshold": None, "autocommit": True, "cursor_factory": Cursor},
+                kwargs={"autocommit": True, "cursor_factory": Cursor},
+                configure=allow_preparing,
                 name=name,
                 min_size=1,
                 max_size=settings.database_pool_size,

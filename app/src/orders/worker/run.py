@@ -21,7 +21,7 @@ from orders.ordering.identity import CONTENT_BYTES
 from orders.ordering.schemas import Order, OrderMessage
 from orders.settings import Settings, SettingsError
 from orders.stores.cache import Hints
-from orders.stores.postgres import Cursor, deadline
+from orders.stores.postgres import Cursor, allow_preparing, deadline
 from orders.telemetry import metrics
 from orders.telemetry.trace_context import Trace, at, below
 from orders.telemetry.tracing import Attributes, Recording, Tracer
@@ -301,12 +301,10 @@ class Worker:
         """
         if self._connection is None or self._connection.closed:
             connection = await AsyncConnection.connect(
-                self._settings.conninfo(self._settings.database_url),
-                autocommit=True,
-                prepare_threshold=None,
-                cursor_factory=Cursor,
+                self._settings.conninfo(self._settings.database_url), autocommit=True, cursor_factory=Cursor
             )
             try:
+                await allow_preparing(connection)
                 with deadline(connection, SETTLE_SECONDS):
                     await probe(connection)
                     # Create missing partitions. Without one for the current month, every order would be rejected.

@@ -74,6 +74,8 @@ FROM written w JOIN judged j ON j.order_id = w.id
 UNION ALL
 SELECT order_id, NULL, NULL, NULL, NULL, NULL, true FROM left_open
 """
+# For up to this many orders, planning takes longer than the work, so the plan is kept. It would be slow for many.
+FEW = 30
 
 
 class Decision(NamedTuple):
@@ -113,7 +115,7 @@ async def settle(connection: AsyncConnection, messages: Sequence[OrderMessage]) 
 
 
 async def _run(connection: AsyncConnection, messages: Sequence[OrderMessage]) -> tuple[list[Decision], set[UUID]]:
-    cursor = await connection.execute(SETTLE, _parameters(messages))
+    cursor = await connection.execute(SETTLE, _parameters(messages), prepare=len(messages) <= FEW)
     rows = [Decision(*row) for row in await cursor.fetchall()]
     return [row for row in rows if not row.left_open], {row.id for row in rows if row.left_open}
 
