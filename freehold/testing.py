@@ -21,7 +21,7 @@ import yaml
 
 from freehold import paths, playbooks, prerequisites, secrets
 from freehold.checks import LOGS, Check, Result, pytest, run_checks, summarise
-from freehold.lab import Lab, lab_name, layouts, network
+from freehold.lab import Lab, cgroups, lab_name, layouts, network
 from freehold.locks import locked
 from freehold.progress import Phase, console, notes, phase
 
@@ -291,6 +291,7 @@ def lab(suffix: str, current: Phase, layout: str = layouts.DEFAULT) -> Iterator[
     FREEHOLD_KEEP=1 keeps it, to look at what failed. Its logs are kept in build/log in any case.
     """
     prerequisites.ensure(prerequisites.LAB, current, LOGS / "prerequisites.log")
+    cgroups.give_way()
     name = f"{lab_name()[:24]}-{suffix}"
     env = {**os.environ, "FREEHOLD_LAB": name, "FREEHOLD_ROOT": str(ROOT), "FREEHOLD_INVENTORY": LAB_INVENTORY}
     env[layouts.VARIABLE] = layout

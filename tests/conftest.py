@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from freehold import testing
+from freehold.lab import cgroups
 from tests.support import ledger, speed, watch
 from tests.support import site as sites
 from tests.support.orders import Load
@@ -49,7 +50,10 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 @pytest.fixture(scope="session")
 def site() -> sites.Site:
     """Return the system under test; every host of it runs."""
-    return sites.load()
+    found = sites.load()
+    if found.lab.state.exists():
+        cgroups.give_way()
+    return found
 
 
 @pytest.fixture(scope="module")

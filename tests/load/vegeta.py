@@ -9,13 +9,14 @@ import os
 import subprocess
 import tempfile
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
 from typing import NamedTuple
 
 from freehold import artifacts
+from freehold.lab import cgroups
 
 _RELEASE = "https://github.com/tsenart/vegeta/releases/download/v12.13.0/vegeta_12.13.0"
 # The sha256 is that of a build by Go 1.26.8, with the options of freehold/artifacts.py.
@@ -91,18 +92,12 @@ class Attack:
         """Send all requests, and return after the last answer."""
         direct = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
         command = [str(program()), "attack", *self.options, f"-output={self.results}"]
-        subprocess.run(command, check=True, env=direct, preexec_fn=_go_first)
+        subprocess.run(command, check=True, env=direct, preexec_fn=cgroups.go_first)
 
     def answers(self) -> list[Answer]:
         """Return an answer for each request that was sent."""
         command = [str(program()), "encode", "--to=csv", str(self.results)]
         return parse(subprocess.run(command, check=True, capture_output=True, text=True).stdout, self.rate)
-
-
-def _go_first() -> None:
-    # A lab has priority over other processes, so the generator's own wait for a core would count as response time.
-    with suppress(PermissionError):
-        os.sched_setscheduler(0, os.SCHED_RR, os.sched_param(1))
 
 
 @contextmanager

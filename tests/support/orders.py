@@ -26,6 +26,7 @@ import aiohttp
 import yaml
 
 from freehold import secrets
+from freehold.lab import cgroups
 from freehold.token import TokenError, trust
 from freehold.token import request as request_token
 from tests.support.site import MACHINE, HostError, Site
@@ -305,10 +306,7 @@ def main() -> None:
     parser.add_argument("--at-once", type=int, default=0)
     parser.add_argument("--mixed", action="store_true")
     asked = parser.parse_args()
-    # Real users have CPUs of their own. With nine hosts on two cores, the measured times were mostly those that this
-    # process waited for a core. A nice value would not help: the kernel applies it only within a session (autogroups).
-    with suppress(PermissionError):
-        os.sched_setscheduler(0, os.SCHED_RR, os.sched_param(1))
+    cgroups.go_first()
     attempts = asyncio.run(send(asked))
     asked.file.write_text("".join(json.dumps(asdict(attempt)) + "\n" for attempt in attempts), encoding="utf-8")
 
