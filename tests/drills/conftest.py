@@ -17,11 +17,24 @@ REPORT = ROOT / "build" / "drills.json"
 SKUS = ("DRILL-1", "DRILL-2", "DRILL-3")
 RATE, ORDERS_SHARE = 100.0, 0.1
 CALM_SECONDS = 10
+# A machine carries a rate if it meets the platform's objective for response times while nothing else happens.
+CARRIED_P99_MS, LEAST_RATE = 100, 20
 # The goal. Hosts of a lab share their cores with the one that starts, so a machine may instead take some times as long
 # as it does without the drill. In a short drill, the pause of a switchover alone has more than 1 % of the requests.
 P99_MS, P99_TIMES, LONG_SECONDS = 250, 10, 120
 
 Drill = Callable[..., AbstractContextManager[None]]
+
+
+def carried(site: Site, rate: float) -> float:
+    """Return the rate, halved until the machine carries it now. A shared machine changes its speed within minutes."""
+    while rate / 2 >= LEAST_RATE:
+        trial = Load(site, SKUS, rate=rate, most_seconds=CALM_SECONDS, name="trial", mixed=True)
+        trial.whole(6 * CALM_SECONDS)
+        if not trial.failed and trial.quantile_ms(0.99) < CARRIED_P99_MS:
+            break
+        rate /= 2
+    return rate
 
 
 @pytest.fixture
@@ -32,7 +45,7 @@ def drill(site: Site, mixed_rate: float) -> Drill:
     def under_load(name: str, *, only_orders: bool = False) -> Iterator[None]:
         health.wait_until_whole(site)
         ledger.stock_up(site, SKUS)
-        rate = min(RATE, mixed_rate) * (ORDERS_SHARE if only_orders else 1)
+        rate = carried(site, min(RATE, mixed_rate)) * (ORDERS_SHARE if only_orders else 1)
         load = Load(site, SKUS, rate=rate, name=f"drill-{name}", mixed=not only_orders)
         with load.running():
             time.sleep(CALM_SECONDS)
