@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import json
 import time
 import uuid
@@ -149,7 +150,11 @@ def test_an_s3_address_as_the_second_place_gets_everything_and_may_fail(site: Si
             s3.put_object(Bucket=buckets.PUBLIC, Key=name, Body=b"private words")
             assert set(on_primary(site, "back-up").values()) == {""}
             assert site.ask(server, f"{RCLONE} cat offsite:objects/pictures/{name}") == "private words"
-            assert "private" not in site.ask(server, f"{RCLONE} cat offsite-plain:objects/pictures/{name}.bin")
+            stored = base64.b64decode(
+                site.ask(server, f"{RCLONE} cat offsite-plain:objects/pictures/{name}.bin | base64")
+            )
+            assert stored.startswith(b"RCLONE")
+            assert b"private" not in stored
             s3.delete_object(Bucket=buckets.PUBLIC, Key=name)
         assert set(on_primary(site, "back-up").values()) == {""}
         assert site.ask(server, f"{RCLONE} cat offsite:replaced --include {name}") == "private words"
