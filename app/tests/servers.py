@@ -269,8 +269,8 @@ class Postgres(Process):
 
     def tell_pooler(self, command: str) -> None:
         """Run a command in PgBouncer's console."""
-        conninfo = f"host=127.0.0.1 port={self.pooler_port} user=orders_owner password={PASSWORD} dbname=pgbouncer"
-        with psycopg.connect(conninfo, autocommit=True) as connection:
+        conninfo = f"host=127.0.0.1 port={self.pooler_port} user=orders_owner dbname=pgbouncer"
+        with psycopg.connect(conninfo, password=PASSWORD, autocommit=True) as connection:
             connection.execute(command)
 
     def make_database(self, name: str) -> None:
