@@ -14,11 +14,11 @@ from freehold.lab import cgroups
 from tests.support import ledger, speed, watch
 from tests.support import site as sites
 from tests.support.orders import Load
+from tests.support.speed import LEAST_RATE
 
 # Requests per second: orders alone during a fault or a deploy, and requests of all kinds, one in ten an order, while
 # hosts are added and removed. The lower numbers are used only to measure what a request costs.
 ORDERS, REQUESTS = (20.0, 50.0), (50.0, 200.0)
-LEAST_RATE = 20.0
 PROBE_SECONDS = 8
 # This file runs last, and says what left the lab during all other tests.
 LAST = "test_private_networks.py"

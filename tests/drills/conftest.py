@@ -12,13 +12,14 @@ import pytest
 from tests.support import health, ledger
 from tests.support.orders import Load
 from tests.support.site import ROOT, Site
+from tests.support.speed import LEAST_RATE
 
 REPORT = ROOT / "build" / "drills.json"
 SKUS = ("DRILL-1", "DRILL-2", "DRILL-3")
 RATE, ORDERS_SHARE = 100.0, 0.1
 CALM_SECONDS = 10
 # A machine carries a rate if it meets the platform's objective for response times while nothing else happens.
-CARRIED_P99_MS, LEAST_RATE = 100, 20
+CARRIED_P99_MS = 100
 # The goal. Hosts of a lab share their cores with the one that starts, so a machine may instead take some times as long
 # as it does without the drill. In a short drill, the pause of a switchover alone has more than 1 % of the requests.
 P99_MS, P99_TIMES, LONG_SECONDS = 250, 10, 120

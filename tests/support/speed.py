@@ -7,6 +7,8 @@ from statistics import quantiles
 
 # With fewer processors idle, what a load takes cannot be told from noise.
 LEAST_IDLE = 0.1
+# With fewer requests a second, a test shows too little.
+LEAST_RATE = 20.0
 
 
 def added_seconds(calm: Sequence[float], faulty: Sequence[float]) -> float:
