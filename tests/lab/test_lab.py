@@ -109,7 +109,7 @@ def test_a_host_comes_back_from_a_power_cut_as_it_was(lab: Lab, host: HostSpec) 
 
 
 @pytest.mark.skipif(not hybrid_cgroups(), reason="Hosts get weights on machines with hybrid cgroups only.")
-def test_hosts_come_before_all_else_that_runs_here(lab: Lab, host: HostSpec) -> None:
+def test_hosts_come_before_all_that_a_test_starts(lab: Lab, host: HostSpec) -> None:
     """Each process of a playbook has its own session, and the kernel divides CPU time by session, not by nice value."""
     cgroups.give_way()
     share = f"python3 -c '{SHARE_OF_A_PROCESSOR}'"
