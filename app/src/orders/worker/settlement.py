@@ -74,7 +74,7 @@ FROM written w JOIN judged j ON j.order_id = w.id
 UNION ALL
 SELECT order_id, NULL, NULL, NULL, NULL, NULL, true FROM left_open
 """
-# For up to this many orders, planning takes longer than the work, so the plan is kept. It would be slow for many.
+# Only batches of up to this many orders are prepared: a kept plan assumes few rows. The number is an estimate.
 FEW = 30
 
 
