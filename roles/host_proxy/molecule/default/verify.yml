@@ -105,6 +105,33 @@
           delay: 1
           failed_when: host_proxy_ready.status != 200 or 'ready' not in host_proxy_ready.content
 
+        - name: Check that a replica stays in use while it is slow, but not if it hangs
+          ansible.builtin.shell: |
+            set -o errexit -o pipefail
+            status() {
+              echo 'show stat' | socat - UNIX-CONNECT:/run/host-proxy/admin.sock \
+                | awk -F, '$1 == "service-echo" && $2 == "r1" {print $18}'
+            }
+            trap 'systemctl kill --signal=CONT verify-replica' EXIT
+            systemctl kill --signal=STOP verify-replica
+            sleep 4
+            status
+            for _ in $(seq 60); do [ "$(status)" = DOWN ] && break; sleep 0.5; done
+            status
+          args:
+            executable: /bin/bash
+          changed_when: false
+          register: host_proxy_slow
+          failed_when: host_proxy_slow.stdout_lines | map('split') | map('first') != ['UP', 'DOWN']
+
+        - name: Wait until the replica gets requests again
+          ansible.builtin.uri:
+            url: "{{ host_proxy_url }}/page"
+          register: host_proxy_back
+          until: host_proxy_back.status == 200
+          retries: 60
+          delay: 1
+
         - name: Drain the host
           ansible.builtin.command: socat - UNIX-CONNECT:/run/host-proxy/admin.sock
           args:
