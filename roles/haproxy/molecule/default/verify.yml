@@ -278,6 +278,24 @@
           retries: 70
           delay: 1
 
+        - name: Check that attempts stay long while hosts are slow, and then become short again
+          ansible.builtin.shell: |
+            order() {
+              curl --silent --cacert {{ topology_ca_file }} --header 'Idempotency-Key: {{ haproxy_verify_key }}' \
+                --header "X-Test: app1=$1 app2=$1" --header "X-Test-Id: {{ haproxy_verify_key }} $2" --data '{}' \
+                {{ haproxy_verify_site }}/v1/orders
+            }
+            sleep 3
+            order recovering first
+            for number in 1 2 3; do order slow $number; done
+            sleep 3
+            order recovering last
+          changed_when: false
+          register: haproxy_lasting
+          failed_when: >-
+            haproxy_lasting.stdout | regex_findall('"arrivals": ([0-9]+)') | join(' ')
+            is not match('([5-9]|[0-9]{2}) 1 1 1 ([5-9]|[0-9]{2})$')
+
         - name: Check that a body that is too large for a retry is refused
           ansible.builtin.uri:
             url: "{{ haproxy_verify_site }}/v1/orders"

@@ -1,9 +1,9 @@
 """Play two host proxies on the loopback, with mTLS. A header of each request tells them how to respond.
 
 `X-Test: app1=503 app2=slow` makes app1 answer 503, and app2 wait longer than an attempt at order intake may take.
-`empty` closes the connection, `stream` sends a line at once and another after three seconds, and `late` waits a quarter
-of a second. Every other answer is 200. The body is a JSON object with the request, and with the number of requests that
-have had the same X-Test-Id.
+`recovering` is slow for the first four attempts. `empty` closes the connection, `stream` sends a line at once and
+another after three seconds, and `late` waits a quarter of a second. Every other answer is 200. The body is a JSON
+object with the request, and with the number of requests that have had the same X-Test-Id.
 """
 
 from __future__ import annotations
@@ -17,6 +17,7 @@ import threading
 import time
 
 PKI = "/etc/freehold/pki"
+SLOW_ATTEMPTS = 4
 ARRIVALS: collections.Counter[str] = collections.Counter()
 
 
@@ -34,7 +35,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if wish == "empty":
             self.close_connection = True
             return
-        if wish == "slow":
+        if wish == "slow" or (wish == "recovering" and ARRIVALS[self.headers.get("X-Test-Id", "")] <= SLOW_ATTEMPTS):
             time.sleep(1.5)
         if wish == "late":
             time.sleep(0.25)
