@@ -8,20 +8,14 @@
   loop: [haproxy-answers, keepalived]
   when: not (ansible_check_mode and __keepalived_written is changed)
 
-- name: Start and enable claim-address
+# elastic-ip starts only if AWS allows this host to move the Elastic IP.
+- name: Start and enable the service that moves the provider's address
   ansible.builtin.systemd_service:
-    name: claim-address
+    name: "{{ item }}"
     enabled: true
     state: started
-  when: keepalived_claim | length > 0 and not (ansible_check_mode and __keepalived_written is changed)
-
-# It starts only if AWS allows this host to move the Elastic IP.
-- name: Start and enable elastic-ip
-  ansible.builtin.systemd_service:
-    name: elastic-ip
-    enabled: true
-    state: started
-  when: keepalived_second_address | length > 0 and not (ansible_check_mode and __keepalived_written is changed)
+  loop: "{{ (['claim-address'] if keepalived_claim else []) + (['elastic-ip'] if keepalived_second_address else []) }}"
+  when: not (ansible_check_mode and __keepalived_written is changed)
 
 - name: Run the notified handlers
   ansible.builtin.meta: flush_handlers
