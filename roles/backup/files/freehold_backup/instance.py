@@ -90,7 +90,8 @@ class Instance:
         for shown, name in LIMITS.items():
             options[name] = max(map(int, re.findall(rf"{shown} setting: +(\d+)", control)))
         properties = [f"StandardError=truncate:{self._log}", "KillMode=mixed", "KillSignal=SIGINT", "Type=exec"]
-        properties += ["TimeoutStopSec=1h", "OOMScoreAdjust=500", f"Nice={0 if self._goes_live else 15}"]
+        properties += ["TimeoutStopSec=1h", "OOMScoreAdjust=500"]
+        properties += [] if self._goes_live else ["Nice=15", "CPUWeight=10"]
         run(
             *("systemd-run", "--collect", f"--unit={self._unit}", "--uid=postgres"),
             *(f"--property={text}" for text in properties),
