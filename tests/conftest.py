@@ -72,9 +72,12 @@ def told(site: sites.Site) -> Iterator[list[watch.Message]]:
             watch.configure("alertmanager")
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture
 def rate(site: sites.Site) -> float:
-    """Return the orders per second to send during a fault or a deploy: 50, or fewer if the machine is too slow."""
+    """Return the orders per second to send during a fault or a deploy: 50, or fewer if the machine is too slow.
+
+    Each test measures again, because a shared machine can lose half of its speed within minutes.
+    """
     return _borne(site, ORDERS, ORDERS_SHARE)
 
 
