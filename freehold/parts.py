@@ -86,6 +86,7 @@ PARTS: dict[str, Part] = {
         "restores to a point in time, and places that fail", _in_lab("backups", "tests/system", layout="three")
     ),
     "drills": Part("deploys, restarts and updates during requests", _in_lab("drills", "tests/drills", layout="three")),
+    "overload": Part("orders while all hosts lack CPU time", _in_lab("overload", "tests/chaos", layout="three")),
     "rotation": Part(
         "certificates that expire, and a new authority, during requests",
         _in_lab("rotation", "tests/drills", layout="three"),
