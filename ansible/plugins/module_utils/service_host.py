@@ -28,7 +28,7 @@ LOCK_SECONDS = 120
 REMEMBERED = "/var/lib/freehold/replicas.json"
 # The host proxy checks replicas that are down once a second.
 POLL_SECONDS = 0.2
-HEALTH_TIMEOUT_SECONDS = 2
+HEALTH_TIMEOUT_SECONDS = 5
 # Bits of `srv_admin_state` in HAProxy's answer to `show servers state` (its management guide, section 9.3).
 FORCED_MAINT, FORCED_DRAIN = 0x01, 0x08
 
