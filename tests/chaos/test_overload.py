@@ -12,6 +12,7 @@ from tests.support.orders import Load
 from tests.support.site import Site
 
 RATE, CALM_SECONDS, BUSY_SECONDS = 50, 10, 60
+SHORT_ATTEMPT_MS = 300
 # On each host. The CPU weight is that of as many services.
 BUSY_PROGRAMS = 4
 BUSY = (
@@ -32,3 +33,5 @@ def test_slow_hosts_fail_no_order(site: Site) -> None:
     print(f"{len(load.attempts)} orders, median {load.quantile_ms(0.5)} ms, p99 {load.quantile_ms(0.99)} ms")
     assert not load.failed, load.complaint()
     assert ledger.check(site, load.accepted).faults == []
+    if load.quantile_ms(0.9) < SHORT_ATTEMPT_MS:
+        pytest.skip("this machine is too fast: the busy programs did not make orders slow")
