@@ -278,7 +278,7 @@
           retries: 70
           delay: 1
 
-        - name: Check that attempts stay long while hosts are slow, and then become short again
+        - name: Check that attempts are longer while hosts are slow, and that requests are still retried
           ansible.builtin.shell: |
             order() {
               curl --silent --cacert {{ topology_ca_file }} --header 'Idempotency-Key: {{ haproxy_verify_key }}' \
@@ -288,13 +288,14 @@
             sleep 3
             order recovering first
             for number in 1 2 3; do order slow $number; done
+            order 503 refused
             sleep 3
             order recovering last
           changed_when: false
           register: haproxy_lasting
           failed_when: >-
             haproxy_lasting.stdout | regex_findall('"arrivals": ([0-9]+)') | join(' ')
-            is not match('([5-9]|[0-9]{2}) 1 1 1 ([5-9]|[0-9]{2})$')
+            is not match('([5-9]|[0-9]{2}) 1 1 1 30 ([5-9]|[0-9]{2})$')
 
         - name: Check that a body that is too large for a retry is refused
           ansible.builtin.uri:
