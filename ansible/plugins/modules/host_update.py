@@ -176,7 +176,7 @@ class Host:
     def _detached(self, *command: str) -> None:
         """Run a command in a unit of its own, and wait for it."""
         since = f"--since=@{time.time():.0f}"
-        options = [f"--unit={INSTALLATION}", "--wait", "--collect", "--quiet", "--nice=10"]
+        options = [f"--unit={INSTALLATION}", "--wait", "--collect", "--quiet", "--nice=10", "--property=CPUWeight=50"]
         if self._module.run_command(["systemd-run", *options, *(f"--setenv={one}" for one in QUIET), *command])[0]:
             log = self._run("journalctl", f"--unit={INSTALLATION}", since, "--lines=20", "--output=cat", "--no-pager")
             raise OSError(f"{command[0]} failed:\n{log}")
