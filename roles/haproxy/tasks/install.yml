@@ -1,6 +1,7 @@
 ---
 # Golden images are built with this file alone, so it must not need other hosts or secrets.
-- name: Give HAProxy priority before its package starts it
+# The weight applies at once, the nice value when HAProxy next starts.
+- name: Give HAProxy priority
   freehold.platform.config_files:
     files:
       - {src: priority.conf.j2, dest: /etc/systemd/system/haproxy.service.d/priority.conf}

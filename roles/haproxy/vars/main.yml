@@ -24,7 +24,7 @@ __haproxy_streams_per_host: 2000
 # A route with several retries gives new requests one long attempt instead, once it has more open requests than arrive
 # during one attempt, plus this number.
 __haproxy_under_way: 20
-# It also does so for up to this long after a late response.
+# With fewer open requests, its attempts are longer for up to this many seconds after a late response.
 __haproxy_slow_seconds: 3
 
 # The canary of each service. A deploy changes this map only in HAProxy's memory. The file stays empty, so a restart of
