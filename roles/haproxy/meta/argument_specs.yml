@@ -71,7 +71,8 @@ argument_specs:
       haproxy_connect_timeout_ms:
         description: >-
           Maximum time to connect to an app host, including TLS, in milliseconds. Then HAProxy tries another host. A
-          busy host may need 100 ms for its part of TLS.
+          busy host may need 100 ms for its part of TLS. Routes with long attempts wait for half of an attempt, but at
+          most four times this long.
         type: int
         default: 250
       haproxy_check_interval_ms:

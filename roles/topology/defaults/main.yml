@@ -314,7 +314,7 @@ topology_order_services:
       - {path: /v1/events, timeout_ms: 0}
       - {path: /v1/orders/, end: /events, method: GET, timeout_ms: 0}
       - {path: /v1/orders/, end: /events/, method: GET, timeout_ms: 0}
-      # A busy host may accept no connection within haproxy_connect_timeout_ms.
+      # A busy host may accept no connection in time.
       - {path: /v1/, timeout_ms: 2000, retries: 3}
       # Pages for browsers. A login code works only once, so its route has one long attempt, which waits for Keycloak.
       - {path: /, exact: true, timeout_ms: 2000, retries: 3}

@@ -336,6 +336,15 @@
           ansible.builtin.assert:
             that: __haproxy_equal is not changed
 
+        # The health checks fail first. Then the request needs a new connection.
+        - name: Check that a route with long attempts waits for slow TLS handshakes
+          ansible.builtin.shell: |
+            trap 'rm /run/verify-slow-tls' EXIT
+            touch /run/verify-slow-tls
+            sleep 4
+            curl --silent --show-error --fail --cacert {{ topology_ca_file }} {{ haproxy_verify_site }}/v1/products
+          changed_when: false
+
         - name: Check that HAProxy answers health checks on the loopback
           ansible.builtin.uri:
             url: "http://127.0.0.1:8404/healthz"

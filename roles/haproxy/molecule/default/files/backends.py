@@ -15,9 +15,11 @@ import ssl
 import sys
 import threading
 import time
+from pathlib import Path
 
 PKI = "/etc/freehold/pki"
 SLOW_ATTEMPTS = 4
+SLOW_TLS = Path("/run/verify-slow-tls")
 ARRIVALS: collections.Counter[str] = collections.Counter()
 
 
@@ -26,6 +28,12 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     protocol_version = "HTTP/1.1"
     name = ""
+
+    def setup(self) -> None:
+        """Delay the TLS handshake, which the first read does, while the test asks for that."""
+        if SLOW_TLS.exists():
+            time.sleep(0.5)
+        super().setup()
 
     def answer(self) -> None:
         """Send what the request asked of this host."""
