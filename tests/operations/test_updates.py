@@ -115,7 +115,7 @@ def test_an_interrupted_security_update_continues(site: Site, updated: Updated) 
             watch.wait_for(lambda: [] if site.ask(host, "find /run/installs || :") else ["dpkg does not run"], pause=1)
             os.kill(running.pid, signal.SIGTERM)
         printed = freehold("update", "--security", seconds=LONG_SECONDS)
-        assert f"{host}: bring back after a drain or an interrupted update" in printed
+        assert f"{host}: bring back after an interrupted update" in printed
     assert (updated("haproxy"), updated("less")) == ({host}, set())
     freehold("status")
 
