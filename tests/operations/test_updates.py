@@ -107,6 +107,7 @@ def test_a_broken_package_stops_the_update_at_the_first_host(site: Site, updated
 def test_an_interrupted_security_update_continues(site: Site, updated: Updated) -> None:
     """The controller dies while the host's services are stopped and dpkg runs. Other updates are left alone."""
     host = site.groups["data"][-1]
+    site.ask(host, "sudo rm -f /run/installs")
     with (
         packages.published(site, [host], ["haproxy"], security=True, postinst="touch /run/installs; sleep 15"),
         packages.published(site, [host], ["less"]),
