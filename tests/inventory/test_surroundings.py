@@ -54,6 +54,19 @@ def test_settings_of_a_service_arrive_as_written(folder: Path, end: str) -> None
     assert [service["settings"] for service in services] == [settings, {"A": "on", "B": "7", "C": "0755"}]
 
 
+def test_kind_memory_and_path_of_a_service_have_defaults(folder: Path) -> None:
+    """A service is a worker unless it has routes."""
+    entries = "services: [{name: shop, routes: [{host: shop.example.org}]}, {name: jobs}, {name: idle, kind: web}]"
+    (folder / "group_vars/all.yml").write_text(entries, encoding="utf-8")
+    services = playbooks.variables("shop", "all", "topology_services")["node1"]["topology_services"]
+    assert [(service["kind"], service["memory_mb"]) for service in services] == [
+        ("web", 256),
+        ("worker", 256),
+        ("web", 256),
+    ]
+    assert services[0]["routes"] == [{"host": "shop.example.org", "path": "/"}]
+
+
 @pytest.mark.usefixtures("folder")
 @pytest.mark.parametrize(
     "variables",

@@ -276,6 +276,7 @@ topology_services: >-
        'drain_seconds': 10, 'memory_mb': 256, 'cpus': 1.0, 'settings': {}, 'secrets': [], 'egress': [],
        'command': [], 'pre_deploy': [], 'pre_deploy_secrets': [], 'routes': [], 'scaling': {}}]
      | product(services) | map('combine') | map('freehold.platform.settings_as_written')
+     | map('freehold.platform.with_defaults')
      | map('freehold.platform.with_other_keys', [orders_field_keys_other | default(''),
            orders_hmac_key_previous | default(''), orders_oidc_client_secret_other | default('')]) }}
 # Minimum number of replicas of each part of the sample shop, from 2 to 4: one on each app host.

@@ -788,6 +788,7 @@ argument_specs:
                'drain_seconds': 10, 'memory_mb': 256, 'cpus': 1.0, 'settings': {}, 'secrets': [], 'egress': [],
                'command': [], 'pre_deploy': [], 'pre_deploy_secrets': [], 'routes': [], 'scaling': {}}]
              | product(services) | map('combine') | map('freehold.platform.settings_as_written')
+             | map('freehold.platform.with_defaults')
              | map('freehold.platform.with_other_keys', [orders_field_keys_other | default(''),
                    orders_hmac_key_previous | default(''), orders_oidc_client_secret_other | default('')]) }}
       topology_orders_replicas:
@@ -941,12 +942,11 @@ argument_specs:
             type: str
             default: ''
           kind:
-            description: C(web) answers requests, C(worker) does not.
+            description: C(web) answers requests, C(worker) does not. The default is C(web) if it has C(routes).
             type: str
             choices:
               - web
               - worker
-            required: true
           hosts:
             description: Inventory group whose hosts run it.
             type: str
@@ -974,7 +974,7 @@ argument_specs:
           memory_mb:
             description: Memory limit of a replica, in MiB.
             type: int
-            required: true
+            default: 256
           cpus:
             description: CPU limit of a replica, in cores.
             type: float
@@ -1025,7 +1025,7 @@ argument_specs:
               path:
                 description: Prefix of the path.
                 type: str
-                required: true
+                default: /
               exact:
                 description: Whether only the path itself matches, and nothing below it.
                 type: bool
