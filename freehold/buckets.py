@@ -15,14 +15,14 @@ def access(inventory: str, name: str) -> dict[str, str]:
     Raises:
         UserError: the inventory has no such bucket.
     """
-    names = ("buckets", "bucket_keys", "storage_hosts", "url", "state_dir")
+    names = ("all_buckets", "bucket_keys", "storage_hosts", "url", "state_dir")
     asked = (*(f"topology_{one}" for one in names), "haproxy_certificate", "haproxy_acme")
     found = next(iter(playbooks.variables(inventory, "edge[0]", *asked).values()))
     if not found["topology_storage_hosts"]:
         raise UserError(f"inventories/{inventory} has no buckets. Set swift_secret (docs/how-to/buckets.md).")
-    known = [str(bucket["name"]) for bucket in found["topology_buckets"]]
+    known = [str(bucket["name"]) for bucket in found["topology_all_buckets"]]
     if name not in known:
-        raise WrongValueError("name", f"must be in topology_buckets: {', '.join(known)} (it is {name})")
+        raise WrongValueError("name", f"must be a bucket of the inventory: {', '.join(known)} (it is {name})")
     is_public = found["haproxy_certificate"] or str(found["haproxy_acme"]).lower() in ("true", "yes", "1")
     return {
         "AWS_ENDPOINT_URL": found["topology_url"],

@@ -32,6 +32,7 @@ SPARE = (
     "etcd_deploy_password",
     "etcd_replicas_password",
     "keycloak_database_password",
+    "needs_secret",
     "orders_database_password",
     "orders_rabbitmq_password",
     "patroni_etcd_password",

@@ -2,6 +2,13 @@
 # What the roles' preflight refuses: variables that would spoil a working system, and words that the answer must have.
 # `facts` are what the host would say of itself.
 base:
+  - change: {needs: {mysql: {}, postgres: {extension: [citext], connections: 0}, bucket: true}}
+    says: ["`needs` of orders-api can have postgres, rabbitmq, bucket, login (it has mysql)", "(it has extension)",
+           "`needs.postgres.connections` of orders-api must be a number from 1 to 9999 (it is 0)",
+           "`needs.bucket` of orders-api must be a mapping"]
+  - change: {needs: {postgres: {}}}
+    vars: {needs_secret: ""}
+    says: [needs_secret is empty, vault.yml]
   - vars: {memory_mb: 128}
     says: [memory_mb of data1 must be at least 256 (it is 128)]
   - facts: {distribution: Ubuntu, distribution_version: "24.04"}
@@ -100,6 +107,9 @@ etcd:
   - vars: {etcd_users: [{name: deploy, password: "", role: deploy, prefixes: []}]}
     says: ["etcd_users: no password for deploy"]
 patroni:
+  - change: {needs: {postgres: {name: keycloak, connections: 50}}}
+    says: ["`needs.postgres` of orders-api uses the name keycloak, and so does patroni_databases",
+           patroni_max_connections must be at least 113 for the databases of all services (it is 100)]
   - vars: {patroni_rewind_password: pa$$word}
     says: [patroni_rewind_password must not contain $$]
   - vars: {patroni_replication_password: ""}
@@ -117,6 +127,8 @@ patroni:
   - vars: {patroni_memory_percent: 95}
     says: [patroni_memory_percent must be between 5 and 80 (it is 95)]
 pgbouncer:
+  - change: {needs: {postgres: {connections: 100}}}
+    says: [pgbouncer_max_database_connections must be at least 103 (it is 60)]
   - vars: {pgbouncer_max_client_connections: 1000000}
     says: [pgbouncer_max_client_connections is too high (1000000)]
   - vars: {pgbouncer_max_database_connections: 1, pgbouncer_pool_size: 20}
@@ -129,6 +141,8 @@ valkey:
   - vars: {valkey_users: [{name: shop, password: x, key_patterns: ["*"]}]}
     says: [valkey_users, "the pattern *"]
 rabbitmq:
+  - change: {needs: {rabbitmq: {name: admin}}}
+    says: ["`needs.rabbitmq` of orders-api uses the name admin, and so does RabbitMQ"]
   - vars: {rabbitmq_erlang_cookie: Plätzchen}
     says: [rabbitmq_erlang_cookie must have, all ASCII]
   - vars: {rabbitmq_erlang_cookie: ""}
@@ -136,6 +150,8 @@ rabbitmq:
   - vars: {rabbitmq_memory_mb: 100}
     says: [rabbitmq_memory_mb must be at least 192 (it is 100 on data1)]
 keycloak:
+  - change: {needs: {login: {name: smoke}}}
+    says: ["`needs.login` of orders-api uses the name smoke, and so does keycloak_machines"]
   - vars: {keycloak_admin_secret: ""}
     says: [keycloak_admin_secret is empty, make up, vault.yml]
   - vars: {keycloak_database_password: ""}
@@ -165,12 +181,19 @@ registry:
     says: ["services: the archive /nowhere does not exist on the controller"]
 podman: []
 host_proxy:
+  - change: {needs: {rabbitmq: {}}}
+    vars: {topology_ports: {amqps: 5671, postgres_read_write: 15432, postgres_read_only: 15433, identity: 15480}}
+    says: ["topology_ports must have `amqps_out: 15471`"]
   - change: {egress: [storage]}
     vars: {swift_secret: ""}
-    says: [a service has the egress storage, Set swift_secret]
+    says: [a service has the egress storage or needs a bucket, Set swift_secret]
   - vars: {host_proxy_replica_slots: 12}
     says: [host_proxy_replica_slots must be between 1 and 9 (it is 12)]
 service:
+  - change: {needs: [postgres]}
+    says: ["`needs` of orders-api must be a mapping such as {postgres: {}}"]
+  - change: {needs: {postgres: {}}, settings: {DATABASE_URL: "postgresql://elsewhere"}}
+    says: ["`needs.postgres` of orders-api sets DATABASE_URL, and so does its `settings`"]
   - change: {image: "orders:latest"}
     says: ["services: `image` of orders-api must have the form REPOSITORY@sha256:DIGEST (it is orders:latest)", digest]
   - change: {port: 8001}
@@ -359,6 +382,10 @@ syslog_ng:
   - vars: {syslog_ng_buffer_mb: 8}
     says: [syslog_ng_buffer_mb must be at least 16 (it is 8)]
 swift:
+  - change: {needs: {bucket: {name: pictures}}}
+    says: ["`needs.bucket` of orders-api uses the name pictures, and so does topology_buckets"]
+  - change: {needs: {bucket: {name: ab}}}
+    says: [the name of a bucket must have at least 3 characters, needs.bucket.name]
   - vars: {topology_buckets: [{name: My_Files}, {name: "uploads\n"}]}
     says: [a name must have 3 to 63 lowercase letters, "My_Files, uploads"]
   - vars: {topology_buckets: [{name: backups}]}

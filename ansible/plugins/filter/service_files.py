@@ -30,11 +30,13 @@ def service_files(
     authority: str,
     *,
     step: str = "",
+    needs: dict[str, dict[str, Any]] | None = None,
 ) -> dict[str, list[Any]]:
     """Return `files`, `directories`, `purge` and `absent` for config_files.
 
     `images` and `pre_deploy_images` have the image of each service, `secrets` the value of each secret, both by name.
-    `authority` is the certificate of the CA in PEM. `step` is that of a rotation of secrets.
+    `authority` is the certificate of the CA in PEM. `step` is that of a rotation of secrets. `needs` is the result of
+    `needs_given`.
     """
     # Replicas read their passwords for each connection, but their user's name only once. So while the name changes,
     # new replicas get another folder than those that still run.
@@ -48,6 +50,7 @@ def service_files(
         unit = f"{QUADLETS}/svc-{service['name']}"
         settings = "".join(f"{name}={value}\n" for name, value in sorted(service["settings"].items()))
         directories.append({"path": home})
+        first = len(files)
         files += [
             {"src": "service.network.j2", "dest": f"{unit}.network", "vars": {"service": service}},
             {
@@ -61,8 +64,16 @@ def service_files(
             names = service["secrets"] + service["pre_deploy_secrets"]
             kinds["pre-deploy"] = (f"{unit}-pre-deploy.container", pre_deploy_images, names)
         for folder, (dest, refs, names) in kinds.items():
+            environment = f"{home}/needs{'-pre-deploy' * (folder != used)}.env"
+            values = {name: secrets[name] for name in names}
+            if given := (needs or {}).get(service["name"]):
+                got = given["replica" if folder == used else "one_off"]
+                values |= {name: got["variables"][name] for name in got["files"]}
+                lines = "".join(f"{name}={value}\n" for name, value in sorted(got["variables"].items()))
+                files.append({"content": lines, "dest": environment, "mode": "0600", "secret": True})
             variables = {
                 "service": service,
+                "needs": given and {"file": environment, "names": given["names"], "bundle": given["bundle"]},
                 "image": refs[service["name"]],
                 "folder": f"{home}/{folder}",
                 "number": f"1{service['number']:03d}",
@@ -73,15 +84,11 @@ def service_files(
             files.append({"src": "service.container.j2", "dest": dest, "vars": variables})
             files.append({"content": authority, "dest": f"{home}/{folder}/ca.crt", "group": group, "mode": "0440"})
             files += [
-                {
-                    "content": secrets[name],
-                    "dest": f"{home}/{folder}/{name}",
-                    "group": group,
-                    "mode": "0440",
-                    "secret": True,
-                }
-                for name in names
+                {"content": value, "dest": f"{home}/{folder}/{name}", "group": group, "mode": "0440", "secret": True}
+                for name, value in values.items()
             ]
+        written = {file["dest"] for file in files[first:]}
+        absent += [path for path in (f"{home}/needs.env", f"{home}/needs-pre-deploy.env") if path not in written]
         # After a reboot, systemd generates only instances that have a link. The other replicas follow the load and need
         # none.
         files += [

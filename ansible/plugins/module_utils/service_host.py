@@ -101,12 +101,18 @@ class Service:
         """Return the address of a replica."""
         return f"{self.network}.{10 + replica}"
 
+    def needs_changed_at(self) -> float:
+        """Return when the one-off container got new needs, such as a database; 0 if it has none."""
+        path = f"{HOME}/{self.name}/needs-pre-deploy.env"
+        return os.stat(path).st_mtime if os.path.exists(path) else 0
+
     def changed_at(self) -> float:
         """Return when the files that a replica uses were last written."""
         files = [
             f"{QUADLETS}/svc-{self.name}.network",
             f"{QUADLETS}/svc-{self.name}@.container",
             f"{HOME}/{self.name}/settings.env",
+            *glob.glob(f"{HOME}/{self.name}/needs*.env"),
             *glob.glob(f"{HOME}/{self.name}/secrets*/*"),
         ]
         return max((os.stat(path).st_mtime for path in files if os.path.exists(path)), default=0)

@@ -73,7 +73,12 @@ options:
       removed when it is no longer listed.
     type: list
     elements: dict
-  databases: {description: "Databases: C(name), C(owner), C(users).", type: list, elements: dict}
+  databases:
+    description: >-
+      Databases, each with C(name), C(owner), C(users) and C(extensions). With C(keep_owner), an existing one of another
+      owner is refused.
+    type: list
+    elements: dict
   pooler: {description: Role of the pooler., type: str}
   monitor: {description: Role that may read all metrics but no data., type: str}
 """
@@ -443,6 +448,9 @@ class Databases:
         """Create or update the users, the pooler's access, and the databases."""
         pooler, monitor = self._module.params["pooler"], self._module.params["monitor"]
         with self._session("postgres") as cursor:
+            cursor.execute("SELECT datname, pg_get_userbyid(datdba) FROM pg_database")
+            owners = dict(cursor.fetchall())
+            self._refuse_other_owners(owners)
             cursor.execute("SELECT rolname, rolpassword FROM pg_authid WHERE rolcanlogin")
             known = dict(cursor.fetchall())
             for user in self._module.params["users"]:
@@ -460,8 +468,6 @@ class Databases:
                     f'GRANT pg_monitor TO "{monitor}"',
                 )
             self._access(cursor, "postgres", [pooler, "rewind", monitor])
-            cursor.execute("SELECT datname, pg_get_userbyid(datdba) FROM pg_database")
-            owners = dict(cursor.fetchall())
             for database in self._module.params["databases"]:
                 name, owner = database["name"], database["owner"]
                 if name not in owners:
@@ -473,7 +479,17 @@ class Databases:
             if database["name"] in owners or not self._module.check_mode:
                 with self._session(database["name"]) as cursor:
                     self._grants(cursor, database)
-                    self._statements(cursor, database["name"])
+                    self._extensions(cursor, database["name"], ["pg_stat_statements", *database["extensions"]])
+
+    def _refuse_other_owners(self, owners: dict[str, str]) -> None:
+        """Fail before a password changes if a service would get a database whose tables it cannot use."""
+        for database in self._module.params["databases"]:
+            name, owner = database["name"], database["owner"]
+            if database["keep_owner"] and owners.get(name, owner) != owner:
+                raise ApiError(
+                    f"the database {name} exists, and its owner is {owners[name]} instead of {owner}. Set another "
+                    "`needs.postgres.name`, and import a dump into that database (docs/reference/needs.md)"
+                )
 
     def _user(self, cursor: Any, name: str, password: str, known: dict[str, str | None]) -> None:  # noqa: ANN401
         if is_verifier_of(known.get(name), password):
@@ -540,10 +556,15 @@ class Databases:
                     cursor, f"allowed {user} to use {database}", f'GRANT CONNECT ON DATABASE "{database}" TO "{user}"'
                 )
 
-    def _statements(self, cursor: Any, database: str) -> None:  # noqa: ANN401
-        cursor.execute("SELECT 1 FROM pg_extension WHERE extname = 'pg_stat_statements'")
-        if cursor.fetchone() is None:
-            self._change(cursor, f"installed pg_stat_statements in {database}", "CREATE EXTENSION pg_stat_statements")
+    def _extensions(self, cursor: Any, database: str, names: list[str]) -> None:  # noqa: ANN401
+        cursor.execute("SELECT name, installed_version FROM pg_available_extensions")
+        versions = dict(cursor.fetchall())
+        for name in names:
+            if name not in versions and not self._module.check_mode:
+                raise ApiError(f"the extension {name} of {database} must be one of {', '.join(sorted(versions))}")
+            if not versions.get(name):
+                create = f'CREATE EXTENSION IF NOT EXISTS "{name}" CASCADE'
+                self._change(cursor, f"installed {name} in {database}", create)
 
     def _grants(self, cursor: Any, database: dict[str, Any]) -> None:  # noqa: ANN401
         owner = database["owner"]
@@ -611,6 +632,8 @@ def main() -> None:
                     "name": {"type": "str", "required": True},
                     "owner": {"type": "str", "required": True},
                     "users": {"type": "list", "elements": "str", "default": []},
+                    "extensions": {"type": "list", "elements": "str", "default": []},
+                    "keep_owner": {"type": "bool", "default": False},
                 },
             },
             "pooler": {"type": "str"},

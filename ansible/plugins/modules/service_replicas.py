@@ -173,7 +173,14 @@ class Host:
         if missing and not self._module.check_mode:
             self._pull()
         first = [service for service in self._services if service.name in self._unrecorded]
-        self._prepare([service for service in first if service.pre_deploy])
+        # A new database has no tables yet.
+        renewed = [
+            service
+            for service in self._services
+            if service.name in self.stale
+            and any(started[unit] < service.needs_changed_at() for unit in self._active(service, started))
+        ]
+        self._prepare([service for service in dict.fromkeys(first + renewed) if service.pre_deploy])
         if missing and self._do(f"started {', '.join(missing)}"):
             self._units.start(*missing)
             for unit in missing:

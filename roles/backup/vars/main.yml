@@ -24,7 +24,7 @@ __backup_authority: "{{ topology_state_dir }}/pki/ca.crt"
 __backup_places: >-
   {{ ({'buckets': __backup_storage} if __backup_has_database else {})
      | combine({'offsite': backup_offsite} if backup_offsite else {}) | freehold.platform.backup_places(__backup_dir) }}
-__backup_buckets: "{{ topology_buckets | map(attribute='name') | map('string') if __backup_has_database else [] }}"
+__backup_buckets: "{{ topology_all_buckets | map(attribute='name') | map('string') if __backup_has_database else [] }}"
 
 __backup_settings:
   host: "{{ inventory_hostname }}"

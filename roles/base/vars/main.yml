@@ -6,7 +6,8 @@ __base_oldest_ansible: "2.19"
 # Only services use Valkey and RabbitMQ.
 __base_groups: >-
   {{ ['edge', 'app', 'etcd', 'postgres']
-     + ['valkey', 'rabbitmq'] | select('in', topology_services | map(attribute='egress') | flatten) | list
+     + ['valkey', 'rabbitmq'] | select('in', topology_services | map(attribute='egress') | flatten
+                                             | map('replace', 'amqp', 'rabbitmq')) | list
      + ['registry', 'identity', 'prometheus', 'alertmanager'] }}
 __base_missing_groups: >-
   {{ __base_groups | reject('in', groups | dict2items | selectattr('value') | map(attribute='key')) }}
@@ -23,6 +24,14 @@ __base_short_name: >-
   Give the host a short name such as {{ topology_tiers | select('in', group_names) | first | default('host') }}1, and
   set `ansible_host` to the name or address by which you reach it.
 __base_rules:
+  # Here, because the roles that create what services need come before the role service.
+  - that: topology_needs.problems | length == 0
+    msg: "services: {{ topology_needs.problems | join('. ') }}."
+  - that: needs_secret | default('') | string | length > 0
+      or not (topology_needs.databases or topology_needs.vhosts or topology_needs.clients)
+    msg: >-
+      needs_secret is empty, and the passwords for `needs` of services are derived from it. In the lab `make up`
+      generates it; elsewhere set it in inventories/NAME/group_vars/all/vault.yml.
   - that: __base_apt_problems | length == 0
     msg: "base_apt_sources: {{ __base_apt_problems | join('; ') }}."
   - that: __base_name is match('^[ -~]{1,64}$')
@@ -52,8 +61,8 @@ __base_rules:
   - that: __base_missing_groups | length == 0
     msg: >-
       groups without a host: {{ __base_missing_groups | join(', ') }}. Each needs at least one in
-      inventories/NAME/hosts.yml. Groups can share hosts. valkey and rabbitmq are needed only if the `egress` of a
-      service names them.
+      inventories/NAME/hosts.yml. Groups can share hosts. valkey and rabbitmq are needed only if the `egress` or `needs`
+      of a service names them.
   - that: groups['replica'] | default([]) | difference(groups['postgres'] | default([])) | length == 0
     msg: >-
       groups: {{ groups['replica'] | default([]) | difference(groups['postgres'] | default([])) | sort | join(', ') }}

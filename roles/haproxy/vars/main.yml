@@ -35,7 +35,7 @@ __haproxy_canary_shares: "{{ haproxy_canary_percents }}"
 __haproxy_services: "{{ topology_services | selectattr('kind', 'equalto', 'web') + topology_host_services }}"
 __haproxy_routes: "{{ __haproxy_services | freehold.platform.edge_routes }}"
 __haproxy_backends: "{{ __haproxy_services | freehold.platform.edge_backends }}"
-__haproxy_buckets: "{{ topology_buckets if topology_storage_hosts else [] }}"
+__haproxy_buckets: "{{ topology_all_buckets if topology_storage_hosts else [] }}"
 
 __haproxy_ciphers:
   - ECDHE-ECDSA-AES128-GCM-SHA256

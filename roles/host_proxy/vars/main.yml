@@ -53,6 +53,11 @@ __host_proxy_identity_gateways: >-
      | map(attribute='number')
      | map('regex_replace', '^(.*)$', topology_service_network_prefix ~ '.\1.1') }}
 
+__host_proxy_amqp_gateways: >-
+  {{ __host_proxy_services | selectattr('egress', 'contains', 'amqp')
+     | map(attribute='number')
+     | map('regex_replace', '^(.*)$', topology_service_network_prefix ~ '.\1.1') }}
+
 __host_proxy_storage_gateways: >-
   {{ __host_proxy_services | selectattr('egress', 'contains', 'storage')
      | map(attribute='number')
@@ -87,7 +92,10 @@ __host_proxy_files:
 __host_proxy_rules:
   - that: topology_storage_hosts | length > 0 or __host_proxy_storage_gateways | length == 0
     msg: >-
-      services: a service has the egress storage, but no host stores buckets. Set swift_secret (docs/how-to/buckets.md).
+      services: a service has the egress storage or needs a bucket, but no host stores buckets. Set swift_secret
+      (docs/how-to/buckets.md).
+  - that: "'amqps_out' in topology_ports or __host_proxy_amqp_gateways | length == 0"
+    msg: "topology_ports must have `amqps_out: 15471` for services that need RabbitMQ."
   - that: groups['postgres'] | default([]) | length > 0
     msg: >-
       The group postgres is empty or missing. The host proxy of {{ inventory_hostname }} connects services to its hosts.

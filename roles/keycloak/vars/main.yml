@@ -109,13 +109,14 @@ __keycloak_clients: >-
                               'clientAuthenticatorType': 'client-secret', 'serviceAccountsEnabled': false,
                               'standardFlowEnabled': true, 'implicitFlowEnabled': false,
                               'directAccessGrantsEnabled': false, 'fullScopeAllowed': true,
-                              'attributes': {'pkce.code.challenge.method': 'S256'},
+                              'attributes': {'pkce.code.challenge.method': 'S256'}
+                                            if browser.pkce | default(true) else {},
                               'redirectUris': browser.redirect_uris, 'webOrigins': []}) -%}
   {%- endfor -%}
   {{ clients }}
 # Grafana and the log search only admit operators, so they need the roles of a user.
 __keycloak_browsers: >-
-  {{ keycloak_browsers
+  {{ keycloak_browsers + topology_needs.clients | freehold.platform.needs_clients(needs_secret | default(''))
      + ([{'name': 'grafana', 'secret': grafana_oidc_client_secret | default(''), 'scopes': ['role_names'],
           'redirect_uris': [topology_url ~ '/grafana/login/generic_oauth']}] if topology_grafana_hosts else [])
      + ([{'name': 'victorialogs', 'secret': oauth2_proxy_client_secret | default(''), 'scopes': ['role_names'],
@@ -125,7 +126,15 @@ __keycloak_client_secrets: >-
      | zip((keycloak_machines + __keycloak_browsers) | map(attribute='secret'))) }}
 __keycloak_client_names: "{{ (keycloak_machines + __keycloak_browsers) | map(attribute='name') | list }}"
 
+__keycloak_clashes: >-
+  {{ topology_needs | freehold.platform.needs_clashes('login', {
+       'keycloak_machines': keycloak_machines | map(attribute='name'),
+       'keycloak_browsers': keycloak_browsers | map(attribute='name'),
+       'the platform': ['account', 'account-console', 'admin-cli', 'broker', 'grafana', 'realm-management',
+                        'security-admin-console', 'victorialogs']}) }}
 __keycloak_rules:
+  - that: __keycloak_clashes | length == 0
+    msg: "services: {{ __keycloak_clashes | join('. ') }}. Give the need another `name`."
   - that: keycloak_admin_secret | length > 0
     msg: >-
       keycloak_admin_secret is empty. In the lab `make up` generates it; elsewhere set it in

@@ -10,5 +10,5 @@
 
 - name: Install PostgreSQL and Patroni
   freehold.platform.packages:
-    names: "{{ __patroni_packages }}"
+    names: "{{ __patroni_packages + __patroni_extension_packages }}"
   register: __patroni_installed

@@ -22,9 +22,14 @@
     dynamic: "{{ __patroni_dynamic }}"
     users: >-
       {{ patroni_users | freehold.platform.with_spares(topology_rotation)
+         + topology_needs.database_users
+           | freehold.platform.needs_users('postgres', needs_secret | default(''), topology_rotation)
          + [{'name': __patroni_replication_user, 'password': patroni_replication_password},
             {'name': __patroni_rewind_user, 'password': patroni_rewind_password}] }}
-    databases: "{{ patroni_databases }}"
+    databases: >-
+      {{ patroni_databases
+         + topology_needs.databases | community.general.keep_keys(target=['name', 'owner', 'users', 'extensions'])
+           | map('combine', {'keep_owner': true}) }}
     pooler: "{{ __patroni_pooler_user }}"
     monitor: "{{ __patroni_monitor_user }}"
   register: __patroni_member

@@ -7,6 +7,8 @@ __patroni_packages:
   - prometheus-postgres-exporter
   - python3-etcd
   - python3-psycopg2
+__patroni_extension_packages: >-
+  {{ topology_needs.database_packages | map('regex_replace', '^', 'postgresql-' ~ __patroni_version ~ '-') }}
 __patroni_open_files: 20000
 __patroni_program: /usr/local/lib/freehold/patroni
 __patroni_rewind_program: /usr/local/lib/freehold/pg_rewind
@@ -177,7 +179,22 @@ __patroni_named: >-
      + (patroni_databases | map(attribute='users', default=[]) | flatten) }}
 __patroni_local_names: [postgres, replicator, rewind, prometheus]
 __patroni_own_names: [postgres, replicator, rewind, pgbouncer, prometheus]
+__patroni_clashes: >-
+  {{ topology_needs | freehold.platform.needs_clashes('postgres', {
+       'patroni_databases': patroni_databases | map(attribute='name'), 'patroni_users': __patroni_names,
+       'PostgreSQL': __patroni_own_names + ['template0', 'template1', 'public', 'none']}) }}
+# A full pool of PgBouncer for each other database, and connections of Patroni, backups and monitoring.
+__patroni_connections: >-
+  {{ topology_needs.databases | sum(attribute='connections')
+     + topology_needs.databases | sum(attribute='owner_connections') + 10 + patroni_databases | length
+     * (pgbouncer_pool_size | default(20) | int + pgbouncer_reserve_pool_size | default(5) | int) }}
 __patroni_rules:
+  - that: __patroni_clashes | length == 0
+    msg: "services: {{ __patroni_clashes | join('. ') }}. Give the need another `name`."
+  - that: not topology_needs.databases or __patroni_connections | int <= patroni_max_connections | int
+    msg: >-
+      patroni_max_connections must be at least {{ __patroni_connections }} for the databases of all services (it is
+      {{ patroni_max_connections }}). Raise it, or lower `needs.postgres.connections` of a service.
   - that: __patroni_version | int >= 17
     msg: "topology_postgres_version must be at least 17 (it is {{ topology_postgres_version }})."
   - that: __patroni_hosts | length > 0

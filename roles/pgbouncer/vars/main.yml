@@ -8,7 +8,15 @@ __pgbouncer_address: "{{ topology_addresses[inventory_hostname] }}"
 # One file descriptor for each client and each connection to PostgreSQL, and 100 for the log, sockets and files.
 __pgbouncer_needed_files: "{{ pgbouncer_max_client_connections + pgbouncer_max_database_connections * 10 + 100 }}"
 
+__pgbouncer_largest_need: >-
+  {{ topology_needs.databases | map(attribute='connections')
+     | zip(topology_needs.databases | map(attribute='owner_connections')) | map('sum') | max | default(0) }}
+
 __pgbouncer_rules:
+  - that: __pgbouncer_largest_need | int <= pgbouncer_max_database_connections | int
+    msg: >-
+      pgbouncer_max_database_connections must be at least {{ __pgbouncer_largest_need }} (it is
+      {{ pgbouncer_max_database_connections }}). Raise it, or lower `needs.postgres.connections` of a service.
   - that: __pgbouncer_hosts | length > 0
     msg: "groups['postgres'] is empty or missing. Add the database hosts to it, usually three."
   - that: (__pgbouncer_needed_files | int) <= __pgbouncer_open_files

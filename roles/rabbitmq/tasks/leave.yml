@@ -9,7 +9,7 @@
     user: "{{ __rabbitmq_management.user }}"
     password: "{{ __rabbitmq_management.password }}"
     ca_file: "{{ __rabbitmq_management.ca_file }}"
-    vhosts: "{{ rabbitmq_vhosts }}"
+    vhosts: "{{ __rabbitmq_vhosts }}"
     timeout: "{{ rabbitmq_form_seconds }}"
 
 # An unreachable host could not do this. If its broker still runs, the removal would leave queues with a lost member.

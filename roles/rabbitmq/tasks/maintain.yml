@@ -9,5 +9,5 @@
     user: "{{ __rabbitmq_management.user }}"
     password: "{{ __rabbitmq_management.password }}"
     ca_file: "{{ __rabbitmq_management.ca_file }}"
-    vhosts: "{{ rabbitmq_vhosts }}"
+    vhosts: "{{ __rabbitmq_vhosts }}"
     timeout: "{{ rabbitmq_form_seconds }}"

@@ -10,7 +10,7 @@
     password: "{{ __rabbitmq_management.password }}"
     ca_file: "{{ __rabbitmq_management.ca_file }}"
     may_found: "{{ __rabbitmq_all_empty }}"
-    vhosts: "{{ rabbitmq_vhosts }}"
+    vhosts: "{{ __rabbitmq_vhosts }}"
     timeout: "{{ rabbitmq_form_seconds }}"
 
 - name: Create or update users, queues and policies
@@ -21,7 +21,7 @@
     user: "{{ __rabbitmq_management.user }}"
     password: "{{ __rabbitmq_management.password }}"
     ca_file: "{{ __rabbitmq_management.ca_file }}"
-    vhosts: "{{ rabbitmq_vhosts }}"
+    vhosts: "{{ __rabbitmq_vhosts }}"
     users: "{{ __rabbitmq_users }}"
     absent_users: "{{ ['guest'] + __rabbitmq_users | freehold.platform.unused_spares }}"
     policies: "{{ __rabbitmq_policies }}"

@@ -85,10 +85,11 @@ __rabbitmq_management:
   password: "{{ rabbitmq_admin_password }}"
   ca_file: "{{ topology_ca_file }}"
 
+__rabbitmq_vhosts: "{{ rabbitmq_vhosts + topology_needs.vhosts }}"
 # `leader` is the number of a host. Numbers above the number of hosts start again at the first host.
 __rabbitmq_queues: >-
   {%- set queues = [] -%}
-  {%- for queue in rabbitmq_queues -%}
+  {%- for queue in rabbitmq_queues + topology_needs.queues -%}
   {%- set _ = queues.append({'vhost': queue.vhost, 'name': queue.name, 'type': queue.type | default('quorum'),
       'host': __rabbitmq_names[(queue.leader | int - 1) % (__rabbitmq_hosts | length)]}) -%}
   {%- endfor -%}
@@ -100,7 +101,7 @@ __rabbitmq_spread_config:
   user: monitor
   password: "{{ rabbitmq_monitor_password }}"
   ca_file: "{{ topology_ca_file }}"
-  vhosts: "{{ rabbitmq_vhosts }}"
+  vhosts: "{{ __rabbitmq_vhosts }}"
   queues: >-
     {%- set queues = [] -%}
     {%- for queue in __rabbitmq_queues if queue.type == 'quorum' -%}
@@ -110,7 +111,7 @@ __rabbitmq_spread_config:
 
 __rabbitmq_admin_permissions: >-
   {%- set permissions = [] -%}
-  {%- for vhost in rabbitmq_vhosts -%}
+  {%- for vhost in __rabbitmq_vhosts -%}
   {%- set _ = permissions.append({'vhost': vhost, 'configure': '.*', 'write': '.*', 'read': '.*'}) -%}
   {%- endfor -%}
   {{ permissions }}
@@ -122,9 +123,12 @@ __rabbitmq_users: >-
        'permissions': __rabbitmq_admin_permissions},
       {'name': 'monitor', 'password': rabbitmq_monitor_password, 'tags': ['monitoring'],
        'permissions': __rabbitmq_monitor_permissions}]
-     + rabbitmq_users | freehold.platform.with_spares(topology_rotation) }}
+     + rabbitmq_users | freehold.platform.with_spares(topology_rotation)
+     + topology_needs.broker_users
+       | freehold.platform.needs_users('rabbitmq', needs_secret | default(''), topology_rotation) }}
 __rabbitmq_policies: >-
-  {{ [{'apply-to': 'quorum_queues', 'priority': 0}] | product(rabbitmq_policies) | map('combine') | list }}
+  {{ [{'apply-to': 'quorum_queues', 'priority': 0}] | product(rabbitmq_policies + topology_needs.policies)
+     | map('combine') | list }}
 
 __rabbitmq_directories:
   - {path: /var/lib/rabbitmq, owner: rabbitmq, group: rabbitmq, mode: "0755"}
@@ -159,7 +163,12 @@ __rabbitmq_user_names: "{{ ['admin', 'monitor', 'guest'] + rabbitmq_users | map(
 __rabbitmq_named_vhosts: >-
   {{ (rabbitmq_exchanges + rabbitmq_queues + rabbitmq_bindings + rabbitmq_policies
       + rabbitmq_users | map(attribute='permissions') | flatten) | map(attribute='vhost') | unique | list }}
+__rabbitmq_clashes: >-
+  {{ topology_needs | freehold.platform.needs_clashes('rabbitmq', {'rabbitmq_vhosts': rabbitmq_vhosts,
+       'rabbitmq_users': rabbitmq_users | map(attribute='name'), 'RabbitMQ': ['admin', 'monitor', 'guest']}) }}
 __rabbitmq_rules:
+  - that: __rabbitmq_clashes | length == 0
+    msg: "services: {{ __rabbitmq_clashes | join('. ') }}. Give the need another `name`."
   - that: __rabbitmq_hosts | length not in [0, 2]
     msg: >-
       groups['rabbitmq'] must have at least 3 hosts (it has {{ __rabbitmq_hosts | length }}:

@@ -2,3 +2,4 @@
 service_ready_seconds: 60
 service_announce_seconds: 2
 service_deploying: []
+needs_secret: ""

@@ -25,3 +25,8 @@ argument_specs:
         type: list
         elements: str
         default: []
+      needs_secret:
+        description: The passwords for the C(needs) of all services are derived from it (docs/reference/needs.md).
+        type: str
+        no_log: true
+        default: ""

@@ -8,6 +8,8 @@
     unrecorded: "{{ __service_recorded.unrecorded }}"
     deploying: "{{ service_deploying }}"
     platform: "{{ __service_platform }}"
+  # Every host may run `pre_deploy` here, and the migrations of many frameworks take no lock.
+  throttle: "{{ 1 if topology_needs.databases else 0 }}"
   register: __service_replicas
   notify: Schedule the replacement of outdated replicas
 

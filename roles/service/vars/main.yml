@@ -47,7 +47,17 @@ __service_tree: >-
   {{ __service_here | freehold.platform.service_files(__service_images, __service_pre_deploy_images,
      dict(__service_secret_names | zip(__service_secret_values)),
      lookup('ansible.builtin.file', __service_authority, rstrip=false) if __service_authority is file else '',
-     step=topology_rotation.step | default('')) }}
+     step=topology_rotation.step | default(''), needs=__service_given) }}
+# What the containers get for their needs, by the name of the service.
+__service_given: "{{ __service_here | freehold.platform.needs_given(__service_needs_from) }}"
+__service_needs_from:
+  secret: "{{ needs_secret }}"
+  rotation: "{{ topology_rotation }}"
+  domain: "{{ topology_domain }}"
+  ports: "{{ topology_ports }}"
+  url: "{{ topology_url }}"
+  issuer: "{{ topology_issuer }}"
+  bucket_keys: "{{ topology_bucket_keys }}"
 # Only site.yml removes files, after it has stopped the containers that use them.
 __service_purge: []
 __service_absent: []
@@ -80,7 +90,14 @@ __service_upside_down: "{{ __service_scalings | freehold.platform.narrow_policie
 __service_crowded: "{{ __service_scalings | freehold.platform.crowded_policies(groups, __service_most_replicas) }}"
 __service_behaviours: "{{ __service_scalings | map(attribute='up') + __service_scalings | map(attribute='down') }}"
 
+__service_clashes: "{{ __service_given.values() | map(attribute='clashes') | flatten }}"
+
 __service_rules:
+  # deploy.yml does not run the role base, which checks this for site.yml.
+  - that: topology_needs.problems | length == 0
+    msg: "services: {{ topology_needs.problems | join('. ') }}."
+  - that: __service_clashes | length == 0
+    msg: "services: {{ __service_clashes | join('. ') }}. Remove one of them."
   - that: __service_names | reject('match', '^[a-z][a-z0-9-]{0,39}$') | length == 0
     msg: >-
       services: invalid name {{ __service_names | reject('match', '^[a-z][a-z0-9-]{0,39}$') | join(', ') }}. Use at most

@@ -21,12 +21,12 @@ __swift_node:
   ports: "{{ __swift_ports }}"
   cache_port: "{{ __swift_cache_port }}"
 
-__swift_buckets: "{{ topology_buckets + [{'name': 'backups'}] }}"
+__swift_buckets: "{{ topology_all_buckets + [{'name': 'backups'}] }}"
 __swift_admin_key: "{{ ('admin:' ~ swift_secret) | hash('sha256') }}"
 # While secrets are rotated: the other key that each bucket accepts.
 __swift_other_secrets: "{{ (swift_secret | freehold.platform.valid_passwords(topology_rotation))[1:] }}"
 __swift_other_keys: >-
-  {{ topology_buckets | freehold.platform.bucket_keys(__swift_other_secrets[0]) if __swift_other_secrets else {} }}
+  {{ topology_all_buckets | freehold.platform.bucket_keys(__swift_other_secrets[0]) if __swift_other_secrets else {} }}
 
 __swift_names: "{{ topology_buckets | map(attribute='name') | map('string') }}"
 __swift_bad_names: "{{ __swift_names | reject('match', '[a-z0-9][a-z0-9-]{1,61}[a-z0-9]\\Z') }}"
@@ -35,7 +35,17 @@ __swift_bad_quotas: "{{ topology_buckets | map(attribute='quota_mb', default=0) 
 __swift_closed_ports: >-
   {{ [topology_ports.storage, topology_ports.storage_peer]
      | difference(topology_access | map(attribute='ports') | flatten | map('int')) | sort }}
+__swift_clashes: >-
+  {{ topology_needs | freehold.platform.needs_clashes('bucket',
+       {'topology_buckets': __swift_names, 'the platform': __swift_reserved_names}) }}
+__swift_bad_needs: "{{ topology_needs.used_by.bucket | reject('match', '.{2,}[^-]$') }}"
 __swift_rules:
+  - that: __swift_clashes | length == 0
+    msg: "services: {{ __swift_clashes | join('. ') }}. Give the need another `name`."
+  - that: __swift_bad_needs | length == 0
+    msg: >-
+      services: the name of a bucket must have at least 3 characters, and no hyphen at its end (it is
+      {{ __swift_bad_needs | join(', ') }}). Set `needs.bucket.name`.
   - that: __swift_bad_names | length == 0
     msg: >-
       topology_buckets: a name must have 3 to 63 lowercase letters, digits and hyphens, with no hyphen at either end (it

@@ -68,6 +68,7 @@ topology_ports:
   valkey_sessions: 7000
   valkey_cache: 7100
   amqps: 5671
+  amqps_out: 15471
   rabbitmq_management: 15671
   rabbitmq_distribution: 25672
   epmd: 4369
@@ -163,6 +164,7 @@ topology_access:
 # - `resolvers`: the name servers in topology_resolvers, over TCP and UDP
 # - `internet`: all addresses except private ones and those of the platform
 topology_endpoints:
+  amqp: {gateway: true, ports: [15471]}
   identity: {gateway: true, ports: [15480]}
   internet: {internet: true, ports: [443]}
   names: {resolvers: true, ports: [53]}
@@ -214,9 +216,12 @@ topology_log_search_hosts: >-
 # Buckets with the S3 API (docs/how-to/buckets.md). The default is a public one, for the sample shop's pictures.
 topology_buckets: [{name: pictures, public: true, quota_mb: 1024}]
 
+# The same, and the buckets that services need.
+topology_all_buckets: "{{ topology_buckets + topology_needs.buckets }}"
+
 # Secret key of each bucket. Its access key is `NAME:freehold`.
 topology_bucket_keys: >-
-  {{ topology_buckets | freehold.platform.bucket_keys(swift_secret | default('')) }}
+  {{ topology_all_buckets | freehold.platform.bucket_keys(swift_secret | default('')) }}
 
 # Hosts that store the buckets: those of PostgreSQL without its read replicas. None, if `swift_secret` is not set or
 # `topology_ports` lacks the ports.
@@ -276,9 +281,11 @@ topology_services: >-
        'drain_seconds': 10, 'memory_mb': 256, 'cpus': 1.0, 'settings': {}, 'secrets': [], 'egress': [],
        'command': [], 'pre_deploy': [], 'pre_deploy_secrets': [], 'routes': [], 'scaling': {}}]
      | product(services) | map('combine') | map('freehold.platform.settings_as_written')
-     | map('freehold.platform.with_defaults')
+     | map('freehold.platform.with_defaults') | map('freehold.platform.with_needs')
      | map('freehold.platform.with_other_keys', [orders_field_keys_other | default(''),
            orders_hmac_key_previous | default(''), orders_oidc_client_secret_other | default('')]) }}
+# The databases, queues, buckets and clients that their `needs` ask for, without passwords.
+topology_needs: "{{ services | freehold.platform.all_needs(topology_url) }}"
 # Minimum number of replicas of each part of the sample shop, from 2 to 4: one on each app host.
 topology_orders_replicas: >-
   {{ ([2, groups['app'] | default([]) | difference(groups['fleet_added'] | default([])) | length, 4]

@@ -138,6 +138,7 @@ argument_specs:
           valkey_sessions: 7000
           valkey_cache: 7100
           amqps: 5671
+          amqps_out: 15471
           rabbitmq_management: 15671
           rabbitmq_distribution: 25672
           epmd: 4369
@@ -427,6 +428,7 @@ argument_specs:
         description: Targets that containers can connect to, by their names for C(egress) in C(services).
         type: dict
         default:
+          amqp: {gateway: true, ports: [15471]}
           identity:
             gateway: true
             ports:
@@ -557,12 +559,17 @@ argument_specs:
             description: Whether everybody can read its objects, at C(/files/NAME/KEY).
             type: bool
             default: false
+      topology_all_buckets:
+        description: The entries of C(topology_buckets) and the buckets that services need, for roles to read.
+        type: list
+        elements: dict
+        default: "{{ topology_buckets + topology_needs.buckets }}"
       topology_bucket_keys:
         description: >-
           Secret key of each bucket. Its access key is C(NAME:freehold).
         type: dict
         default: >-
-          {{ topology_buckets | freehold.platform.bucket_keys(swift_secret | default('')) }}
+          {{ topology_all_buckets | freehold.platform.bucket_keys(swift_secret | default('')) }}
       topology_storage_hosts:
         description: >-
           Hosts that store the buckets: those of PostgreSQL without its read replicas. None, if C(swift_secret) is not
@@ -788,9 +795,13 @@ argument_specs:
                'drain_seconds': 10, 'memory_mb': 256, 'cpus': 1.0, 'settings': {}, 'secrets': [], 'egress': [],
                'command': [], 'pre_deploy': [], 'pre_deploy_secrets': [], 'routes': [], 'scaling': {}}]
              | product(services) | map('combine') | map('freehold.platform.settings_as_written')
-             | map('freehold.platform.with_defaults')
+             | map('freehold.platform.with_defaults') | map('freehold.platform.with_needs')
              | map('freehold.platform.with_other_keys', [orders_field_keys_other | default(''),
                    orders_hmac_key_previous | default(''), orders_oidc_client_secret_other | default('')]) }}
+      topology_needs:
+        description: The databases, queues, buckets and clients that services need, for roles to read.
+        type: dict
+        default: "{{ services | freehold.platform.all_needs(topology_url) }}"
       topology_orders_replicas:
         description: >-
           Minimum number of replicas of each part of the sample shop. The default is one on each app host, from 2 to 4
@@ -997,6 +1008,68 @@ argument_specs:
             type: list
             elements: str
             default: []
+          needs:
+            description: What the platform creates for the service, with its credentials (docs/reference/needs.md).
+            type: dict
+            options:
+              postgres:
+                description: A database, an owner for migrations, and a user for requests.
+                type: dict
+                options:
+                  name:
+                    description: Name of the database, by default that of the service. Services can share it.
+                    type: str
+                  owner:
+                    description: Whether the replicas log in as the owner too, with a connection for each session.
+                    type: bool
+                    default: false
+                  connections:
+                    description: Connections to PostgreSQL that all replicas share.
+                    type: int
+                    default: 10
+                  extensions:
+                    description: Extensions of PostgreSQL to create in the database.
+                    type: list
+                    elements: str
+              rabbitmq:
+                description: A virtual host and its user.
+                type: dict
+                options:
+                  name:
+                    description: Name of the virtual host, by default that of the service. Services can share it.
+                    type: str
+                  queues:
+                    description: Quorum queues to create, each with a queue C(NAME-dead) for its dead letters.
+                    type: list
+                    elements: str
+              bucket:
+                description: A bucket and its key.
+                type: dict
+                options:
+                  name:
+                    description: Name of the bucket, by default that of the service. Services can share it.
+                    type: str
+                  public:
+                    description: Whether everybody can read its objects, at C(/files/NAME/KEY).
+                    type: bool
+                    default: false
+                  quota_mb:
+                    description: Maximum size of all its objects, in MiB. With 0, only the disk limits it.
+                    type: int
+                    default: 0
+              login:
+                description: A client at Keycloak, for users with a browser.
+                type: dict
+                options:
+                  name:
+                    description: Name of the client, by default that of the service. Services can share it.
+                    type: str
+                  callbacks:
+                    description: >-
+                      Paths or addresses to which a browser returns after a login. The default is C(login/callback)
+                      below the first route.
+                    type: list
+                    elements: str
           command:
             description: Command instead of the image's own.
             type: list

@@ -15,3 +15,4 @@
     topology_storage_hosts: "{{ topology_storage_hosts }}"
     topology_backup_hosts: "{{ topology_backup_hosts }}"
     topology_services: "{{ topology_services }}"
+    topology_needs: "{{ topology_needs }}"

@@ -1,0 +1,235 @@
+"""What the entries of `services` need, as the lists that the roles create (docs/reference/needs.md).
+
+Nothing here is secret. needs_credentials.py adds the passwords.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+from ansible.module_utils.parsing.convert_bool import boolean
+
+NAME = "[a-z][a-z0-9-]{0,39}"
+DEAD = "-dead"
+OWNER = "_owner"
+CONNECTIONS = 10
+# For migrations and imports.
+OWNER_CONNECTIONS = 3
+# Extensions that PostgreSQL's own package lacks, with the end of their package's name.
+PACKAGES = {"vector": "pgvector"}
+EGRESS = {"postgres": "postgres", "rabbitmq": "amqp", "bucket": "storage", "login": "identity"}
+
+
+@dataclass(frozen=True)
+class Option:
+    """An option of a need. `read` raises ValueError or TypeError for a value that is not `right`."""
+
+    read: Callable[[Any], Any]
+    right: str
+
+
+def _text(pattern: str) -> Callable[[Any], str]:
+    def read(value: object) -> str:
+        if isinstance(value, Mapping | list | bool) or not re.fullmatch(pattern, str(value)):
+            raise ValueError(value)
+        return str(value)
+
+    return read
+
+
+def _texts(pattern: str) -> Callable[[Any], list[str]]:
+    def read(values: object) -> list[str]:
+        if not isinstance(values, list):
+            raise TypeError(values)
+        return list(map(_text(pattern), values))
+
+    return read
+
+
+_NAME = Option(_text(NAME), "at most 40 lowercase letters, digits and hyphens, starting with a letter")
+_SWITCH = Option(boolean, "true or false")
+OPTIONS = {
+    "postgres": {
+        "name": _NAME,
+        "owner": _SWITCH,
+        "connections": Option(lambda value: int(_text("[1-9][0-9]{0,3}")(value)), "a number from 1 to 9999"),
+        "extensions": Option(_texts("[a-z][a-z0-9_-]{0,62}"), "a list of names such as [pg_trgm, vector]"),
+    },
+    "rabbitmq": {
+        "name": _NAME,
+        "queues": Option(
+            _texts(rf"(?!amq\.)[A-Za-z0-9_][A-Za-z0-9_.-]{{0,99}}(?<!{DEAD})"),
+            f"a list of names of letters, digits and _.- that neither start with amq. nor end with {DEAD}",
+        ),
+    },
+    "bucket": {
+        "name": _NAME,
+        "public": _SWITCH,
+        "quota_mb": Option(lambda value: int(_text("[0-9]{1,12}")(value)), "a number, 0 or more"),
+    },
+    "login": {
+        "name": _NAME,
+        "callbacks": Option(
+            _texts(r"(https://[^/*\s]+)?/[^*\s]*"), "a list of paths or of addresses with https://, without wildcards"
+        ),
+    },
+}
+
+
+def _read(service: Mapping[str, Any]) -> tuple[dict[str, dict[str, Any]], list[str]]:
+    """Return the valid needs of a service, each with its `name`, and a message for everything else."""
+    given, place = service.get("needs") or {}, f"of {service.get('name')}"
+    if not isinstance(given, Mapping):
+        return {}, [f"`needs` {place} must be a mapping such as {{postgres: {{}}}} (it is {given})"]
+    needs, problems = {}, []
+    for kind, options in given.items():
+        if kind not in OPTIONS:
+            problems.append(f"`needs` {place} can have {', '.join(OPTIONS)} (it has {kind})")
+        elif not isinstance(options, Mapping | None):
+            problems.append(f"`needs.{kind}` {place} must be a mapping such as {{}} (it is {options})")
+        else:
+            needs[kind] = {"name": str(service.get("name"))}
+            for key, value in (options or {}).items():
+                if key not in OPTIONS[kind]:
+                    problems.append(f"`needs.{kind}` {place} can have {', '.join(OPTIONS[kind])} (it has {key})")
+                elif value is not None:
+                    try:
+                        needs[kind][key] = OPTIONS[kind][key].read(value)
+                    except (TypeError, ValueError):
+                        problems.append(
+                            f"`needs.{kind}.{key}` {place} must be {OPTIONS[kind][key].right} (it is {value})"
+                        )
+    return needs, problems
+
+
+def with_needs(service: Mapping[str, Any]) -> dict[str, Any]:
+    """Return a service whose needs have their names, and whose `egress` leads to them."""
+    needs, egress = _read(service)[0], service["egress"]
+    if isinstance(egress, list):  # otherwise refused later, with a better message
+        egress = [*egress, *(EGRESS[kind] for kind in needs if EGRESS[kind] not in egress)]
+    return {**service, "needs": needs, "egress": egress}
+
+
+def callbacks(service: Mapping[str, Any], login: Mapping[str, Any], url: str) -> list[str]:
+    """Return where a browser may return to after a login. A path counts for each host name of the service's routes."""
+    routes = [route for route in service.get("routes") or [] if isinstance(route, Mapping)]
+    sites = [f"https://{str(route['host']).lower()}" if route.get("host") else url for route in routes] or [url]
+    first = str(routes[0].get("path") or "") if routes else ""
+    paths = login.get("callbacks", [f"{first.rstrip('/')}/login/callback"] if routes else [])
+    return list(dict.fromkeys(site + path if path.startswith("/") else path for path in paths for site in sites))
+
+
+@dataclass
+class Shared:
+    """A database, virtual host, bucket or client, and the options of each service that names it."""
+
+    kind: str
+    name: str
+    options: dict[str, dict[str, Any]] = field(default_factory=dict)
+
+    def values(self, key: str) -> list[Any]:
+        """Return the different values of an option."""
+        return list(dict.fromkeys(one[key] for one in self.options.values() if key in one))
+
+    def items(self, key: str) -> list[str]:
+        """Return the items of a list, from all services."""
+        return list(dict.fromkeys(item for one in self.options.values() for item in one.get(key, [])))
+
+    def conflicts(self) -> Iterator[str]:
+        """Yield a message for each option that cannot have different values, and has."""
+        for key in ("public", "quota_mb"):
+            if len(self.values(key)) > 1:
+                places = " and ".join(f"{one[key]} for {name}" for name, one in self.options.items() if key in one)
+                yield f"`needs.{self.kind}.{key}` of the shared {self.kind} {self.name} is {places}: give it once"
+
+
+def _database(shared: Shared) -> dict[str, Any]:
+    most = max(shared.values("connections"), default=CONNECTIONS)
+    as_owner = {one.get("owner", False) for one in shared.options.values()}
+    return {
+        "name": shared.name,
+        "owner": shared.name + OWNER,
+        "users": [shared.name],
+        "extensions": ["vector" if name == "pgvector" else name for name in shared.items("extensions")],
+        "connections": most if False in as_owner else 1,
+        "owner_connections": OWNER_CONNECTIONS + most * (True in as_owner),
+    }
+
+
+def _queues(shared: Shared) -> Iterator[tuple[str, dict[str, Any]]]:
+    """Yield the name and the policy of each queue."""
+    for name in shared.items("queues"):
+        yield (
+            name,
+            {
+                "dead-letter-exchange": "",
+                "dead-letter-routing-key": name + DEAD,
+                "dead-letter-strategy": "at-least-once",
+                "overflow": "reject-publish",
+                "delivery-limit": 20,
+            },
+        )
+        # Operators can look at a dead letter any number of times.
+        yield name + DEAD, {"delivery-limit": -1}
+
+
+def all_needs(services: Iterable[Mapping[str, Any]], url: str) -> dict[str, Any]:
+    """Return what the roles create for the needs of these services. `url` is the address that users open."""
+    found: dict[str, dict[str, Shared]] = {kind: {} for kind in OPTIONS}
+    problems = []
+    for service in services:
+        needs, wrong = _read(service) if isinstance(service, Mapping) else ({}, [])
+        problems += wrong
+        for kind, options in needs.items():
+            more = {"callbacks": callbacks(service, options, url)} if kind == "login" else {}
+            shared = found[kind].setdefault(options["name"], Shared(kind, options["name"]))
+            shared.options[str(service.get("name"))] = options | more
+    databases = [_database(one) for one in found["postgres"].values()]
+    queues = [(one.name, *queue) for one in found["rabbitmq"].values() for queue in _queues(one)]
+    return {
+        "problems": problems + [text for one in found["bucket"].values() for text in one.conflicts()],
+        "used_by": {kind: {name: list(one.options) for name, one in found[kind].items()} for kind in OPTIONS},
+        "databases": databases,
+        "database_packages": sorted({PACKAGES[e] for one in databases for e in one["extensions"] if e in PACKAGES}),
+        "database_users": [{"name": name} for one in databases for name in (one["owner"], one["name"])],
+        "vhosts": list(found["rabbitmq"]),
+        "broker_users": [
+            {"name": name, "permissions": [{"vhost": name, "configure": ".*", "write": ".*", "read": ".*"}]}
+            for name in found["rabbitmq"]
+        ],
+        "queues": [
+            {"vhost": vhost, "name": name, "leader": number // 2 + 1} for number, (vhost, name, _) in enumerate(queues)
+        ],
+        "policies": [
+            {"vhost": vhost, "name": name, "pattern": f"^{re.escape(name)}$", "definition": definition}
+            for vhost, name, definition in queues
+        ],
+        "buckets": [
+            {"name": name, "public": any(one.values("public")), "quota_mb": max(one.values("quota_mb"), default=0)}
+            for name, one in found["bucket"].items()
+        ],
+        "clients": [{"name": name, "redirect_uris": one.items("callbacks")} for name, one in found["login"].items()],
+    }
+
+
+def needs_clashes(needs: Mapping[str, Any], kind: str, places: Mapping[str, Iterable[object]]) -> list[str]:
+    """Return a message for each need of a kind whose name is taken. `places` has the names by where they are."""
+    ends = ("", OWNER) if kind == "postgres" else ("",)
+    return [
+        f"`needs.{kind}` of {', '.join(services)} uses the name {name}{end}, and so does {place}"
+        for place, taken in places.items()
+        for name, services in needs["used_by"][kind].items()
+        for end in ends
+        if name + end in map(str, taken)
+    ]
+
+
+class FilterModule:
+    """The filters of this file."""
+
+    def filters(self) -> dict[str, Any]:
+        """Return them by name."""
+        return {one.__name__: one for one in (with_needs, all_needs, needs_clashes)}

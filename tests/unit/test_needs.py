@@ -1,0 +1,143 @@
+"""What follows from `needs`, without a host. tests/system/test_needs.py uses it with real servers."""
+
+from __future__ import annotations
+
+from typing import Any
+from urllib.parse import urlsplit
+
+import pytest
+from ansible_collections.freehold.platform.plugins.filter.needs import all_needs, needs_clashes, with_needs
+from ansible_collections.freehold.platform.plugins.filter.needs_credentials import needs_given, needs_users
+from ansible_collections.freehold.platform.plugins.filter.service_files import service_files
+
+from freehold import paths, rotation, specs
+
+URL = "https://example.org"
+EVERYTHING: dict[str, Any] = {"postgres": {}, "rabbitmq": {}, "bucket": {}, "login": {}}
+
+
+def service(name: str = "shop", **keys: object) -> dict[str, Any]:
+    """Return a service as the role service sees it."""
+    empty: dict[str, Any] = {key: [] for key in ("egress", "secrets", "pre_deploy", "pre_deploy_secrets", "routes")}
+    return with_needs({"name": name, "number": 7, "gateway": "10.89.7.1", "least": 1, "settings": {}, **empty, **keys})
+
+
+def given(one: dict[str, Any], secret: str = "old", step: object = None) -> dict[str, Any]:  # noqa: S107
+    """Return what its containers get."""
+    inventory = {
+        "secret": secret,
+        "rotation": step or {},
+        "domain": "internal",
+        "ports": specs.read(paths.ROLES / "topology").defaults["topology_ports"],
+        "url": URL,
+        "issuer": f"{URL}/auth/realms/shop",
+        "bucket_keys": {one["name"]: "key"},
+    }
+    return needs_given([one], inventory)
+
+
+def test_other_spellings_of_an_option_mean_the_same() -> None:
+    usual = {"postgres": {"connections": 5, "owner": False, "extensions": ["vector"]}, "login": {}}
+    other = {"postgres": {"connections": "5", "owner": "no", "extensions": ["pgvector"], "name": None}, "login": None}
+    assert all_needs([service(needs=usual)], URL) == all_needs([{"name": "shop", "needs": other}], URL)
+
+
+@pytest.mark.parametrize(
+    "needs",
+    [
+        {"postgres": {"name": 'a"; DROP DATABASE orders; --'}},
+        {"postgres": {"name": "shop\n"}},
+        {"postgres": {"name": "shop_owner"}},
+        {"postgres": {"extensions": "vector"}},
+        {"postgres": {"extensions": ['a"b']}},
+        {"postgres": {"connections": True}},
+        {"rabbitmq": {"queues": ["mails-dead"]}},
+        {"rabbitmq": {"queues": ["amq.mine"]}},
+        {"bucket": {"public": "perhaps"}},
+        {"bucket": {"quota_mb": -1}},
+        {"login": {"callbacks": ["https://example.org/*"]}},
+        {"login": {"callbacks": ["http://example.org/back"]}},
+    ],
+    ids=str,
+)
+def test_a_wrong_value_is_named_and_not_used(needs: dict[str, dict[str, object]]) -> None:
+    ((kind, options),) = needs.items()
+    found = all_needs([{"name": "shop", "needs": needs}], URL)
+    (problem,) = found["problems"]
+    assert problem.startswith(f"`needs.{kind}.{next(iter(options))}` of shop must be")
+    assert found | {"problems": []} == all_needs([{"name": "shop", "needs": {kind: {}}}], URL)
+
+
+def test_services_share_what_has_the_same_name() -> None:
+    web = {"postgres": {"extensions": ["citext"]}, "rabbitmq": {"queues": ["a.b"]}, "bucket": {"public": True}}
+    worker = {
+        "postgres": {"name": "shop", "owner": True, "connections": 4},
+        "rabbitmq": {"name": "shop", "queues": ["a.b", "c"]},
+        "bucket": {"name": "shop", "public": False},
+    }
+    found = all_needs([service(needs=web), service("worker", needs=worker)], URL)
+    (database,) = found["databases"]
+    assert (database["extensions"], database["connections"], database["owner_connections"]) == (["citext"], 4, 7)
+    assert [one["pattern"] for one in found["policies"]] == [r"^a\.b$", r"^a\.b\-dead$", "^c$", r"^c\-dead$"]
+    assert found["problems"] == [
+        "`needs.bucket.public` of the shared bucket shop is True for shop and False for worker: give it once"
+    ]
+    assert needs_clashes(found, "postgres", {"patroni_users": ["shop_owner", "other"]}) == [
+        "`needs.postgres` of shop, worker uses the name shop_owner, and so does patroni_users"
+    ]
+
+
+def test_a_callback_counts_for_each_host_of_the_routes() -> None:
+    routes = [{"host": "Shop.example.org"}, {"path": "/shop/"}]
+    (client,) = all_needs([service(needs={"login": {}}, routes=routes)], URL)["clients"]
+    assert client["redirect_uris"] == ["https://shop.example.org/login/callback", f"{URL}/login/callback"]
+
+
+def test_no_two_secrets_are_the_same_and_replicas_lack_the_owner() -> None:
+    found = []
+    for name in ("shop", "blog"):
+        one = given(service(name, needs=EVERYTHING))[name]
+        replica, owner = one["replica"]["variables"], urlsplit(one["one_off"]["variables"]["DATABASE_URL"]).password
+        assert owner not in str(replica)
+        found += [owner, replica["OIDC_CLIENT_SECRET"]]
+        found += [urlsplit(replica[variable]).password for variable in ("DATABASE_URL", "AMQP_URL")]
+    assert len(set(found)) == len(found)
+
+
+def test_no_password_is_derived_from_an_empty_secret() -> None:
+    """Playbooks other than site.yml create users too."""
+    with pytest.raises(ValueError, match="needs_secret is empty"):
+        needs_users([{"name": "shop"}], "postgres", "", {})
+
+
+@pytest.mark.parametrize(
+    ("kind", "users", "variable"),
+    [("postgres", "database_users", "DATABASE_URL"), ("rabbitmq", "broker_users", "AMQP_URL")],
+)
+def test_servers_accept_old_and_new_replicas_in_each_step_of_a_rotation(kind: str, users: str, variable: str) -> None:
+    shop = service(needs=EVERYTHING)
+    plan = {"needs_secret": {"old": "old", "new": "new", "way": rotation.WAYS["needs_secret"]}}
+    vault: dict[str, Any] = {"needs_secret": "old", rotation.VARIABLE: {}}
+    logins = []
+    for step in (None, *rotation.STEPS):
+        vault |= rotation.changes(step, vault, plan) if step else {}
+        now = vault["needs_secret"], vault[rotation.VARIABLE]
+        url = urlsplit(given(shop, *now)["shop"]["replica"]["variables"][variable])
+        logins.append((url.username, url.password))
+        accepted = {(one["name"], one["password"]) for one in needs_users(all_needs([shop], URL)[users], kind, *now)}
+        assert set(logins[-2:]) <= accepted
+    assert logins[0] not in accepted
+    assert logins[0][0] == logins[-1][0] == "shop"
+
+
+def test_credentials_are_secret_files_that_leave_with_the_need() -> None:
+    def tree(one: dict[str, Any]) -> dict[str, list[Any]]:
+        return service_files([one], {"shop": "image"}, {"shop": "image"}, {}, "CA", needs=given(one))
+
+    files = tree(service(needs=EVERYTHING, pre_deploy=["migrate"]))["files"]
+    with_password = [file for file in files if "postgresql://" in str(file)]
+    assert {file["dest"].rpartition("/")[2] for file in with_password} == {
+        *("needs.env", "needs-pre-deploy.env", "DATABASE_URL", "DATABASE_READ_URL")
+    }
+    assert all(file["secret"] and file["mode"].endswith("0") for file in with_password)
+    assert {file["dest"] for file in with_password if file["dest"].endswith(".env")} < set(tree(service())["absent"])
