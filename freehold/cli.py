@@ -419,13 +419,40 @@ def _token(inventory: str) -> None:
 @freehold.command(
     "bucket",
     panel=OPERATE,
-    params=[Argument(["name"], envvar="BUCKET", example="pictures", help="Name in topology_buckets."), INVENTORY],
+    params=[Argument(["name"], envvar="BUCKET", example="pictures", help="Name of the bucket."), INVENTORY],
 )
 def _bucket(inventory: str, name: str) -> None:
     """Print the address and key of a bucket, as variables for the `aws` command and for boto3."""
     from freehold import buckets
 
     buckets.show(inventory, name)
+
+
+_DATABASE_USER = Argument(["service"], envvar="SERVICE", example="shop", help="Service that needs postgres.")
+
+
+@freehold.command("psql", panel=OPERATE, params=[_DATABASE_USER, INVENTORY])
+def _psql(inventory: str, service: str) -> int:
+    """Open psql in the database of a service, as its owner."""
+    from freehold import databases
+
+    return databases.psql(inventory, service)
+
+
+@freehold.command(
+    "import",
+    panel=OPERATE,
+    params=[
+        _DATABASE_USER,
+        Argument(["file"], envvar="FILE", example="dump.sql", help="SQL or pg_dump's custom format, also with gzip."),
+        INVENTORY,
+    ],
+)
+def _import(inventory: str, service: str, file: str) -> None:
+    """Load a dump into the database of a service, in one transaction."""
+    from freehold import databases
+
+    databases.load(inventory, service, Path(file))
 
 
 @freehold.command(
