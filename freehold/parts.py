@@ -74,6 +74,10 @@ PARTS: dict[str, Part] = {
         "a service of your own, images that fail, identity providers that fail",
         _in_lab("services", "tests/system", "tests/operations"),
     ),
+    "needs": Part(
+        "a Django application with its own database, queue, bucket and login",
+        _in_lab("needs", "tests/system", layout="three"),
+    ),
     "scaling": Part(
         "replicas and app hosts that follow the load", _in_lab("scaling", "tests/system", "tests/operations")
     ),
