@@ -44,8 +44,8 @@ GZIP, CUSTOM_FORMAT = b"\x1f\x8b", b"PGDMP"
 CHUNK_BYTES = 1 << 20
 # pg_dump writes this comment near the start and the end of its SQL.
 HEADER, MARK_BYTES = b"-- PostgreSQL database dump", 4096
-# psql prints it, unless it has taken the end of its input for data.
-COMMITTED = "freehold-committed"
+# The last output of psql, unless it has taken the end of its input for data.
+COMMITTED = b"\nCOMMIT\n"
 
 
 @dataclass(frozen=True)
@@ -110,7 +110,7 @@ def _transaction(file: Path, first: bytes, rest: Iterator[bytes]) -> Iterator[by
         end = end[-MARK_BYTES:] + chunk
     if HEADER in first[:MARK_BYTES] and HEADER + b" complete" not in end[-MARK_BYTES:]:
         raise UserError(f"{file} is cut off: the last lines of pg_dump are missing. Nothing was imported.")
-    yield f"\n;COMMIT;\n\\echo {COMMITTED}\n".encode()
+    yield b"\nCOMMIT;\n"
 
 
 def load(inventory: str, service: str, file: Path) -> None:
@@ -121,9 +121,9 @@ def load(inventory: str, service: str, file: Path) -> None:
         raise UserError(f"{file} is {'in UTF-16' if first else 'empty'}. Write it with `pg_dump --file`.")
     if first.startswith(CUSTOM_FORMAT):
         client = ["pg_restore", "--single-transaction", "--no-owner", "--no-acl", "--no-comments"]
-        content, sign = itertools.chain([first], chunks), ""
+        content, sign = itertools.chain([first], chunks), b""
     else:
-        client = ["psql", "--quiet", "--output=/dev/null", "--set=ON_ERROR_STOP=1", "--file=-"]
+        client = ["psql", "--set=ON_ERROR_STOP=1", "--file=-"]
         content, sign = itertools.chain(_transaction(file, first, chunks)), COMMITTED
     database = Database.of(inventory, service)
     with tempfile.TemporaryFile() as printed:
@@ -132,6 +132,6 @@ def load(inventory: str, service: str, file: Path) -> None:
             with suppress(BrokenPipeError):  # the client has printed why it ended
                 running.stdin.writelines(content)
         printed.seek(0)
-        if running.returncode or sign.encode() not in printed.read():
+        if running.returncode or not printed.read().endswith(sign):
             raise UserError(f"The import of {file} failed. See docs/reference/needs.md#move-a-database-in.")
     print(f"{file} is imported into the database {database.name}.")
