@@ -196,8 +196,6 @@ service:
     says: ["`needs.postgres` of orders-api sets DATABASE_URL, and so does its `settings`"]
   - change: {image: "orders:latest"}
     says: ["services: `image` of orders-api must have the form REPOSITORY@sha256:DIGEST (it is orders:latest)", digest]
-  - change: {port: 8001}
-    says: ["services: ports must be unique"]
   - change: {secrets: [no_such_secret]}
     says: [the secret no_such_secret is unknown or empty]
   - vars: {orders_hmac_key: ""}

@@ -42,7 +42,7 @@ def entries(site: Site, folder: Path) -> list[dict[str, object]]:
         archive,
         "notes",
         added,
-        Cmd=["python3", "-m", "granian", "--interface=wsgi", "--host=0.0.0.0", "--port=9091", "notes:application"],
+        Cmd=["python3", "-m", "granian", "--interface=wsgi", "--host=0.0.0.0", "--port=8000", "notes:application"],
         Env=["PATH=/usr/bin:/bin", "PYTHONPATH=/opt:/opt/lib:/opt/orders/lib"],
     )
     both = {"image": f"notes@{digest}", "archive": str(archive)}
@@ -51,7 +51,7 @@ def entries(site: Site, folder: Path) -> list[dict[str, object]]:
             **both,
             "name": NAME,
             "number": 78,
-            "port": 9091,
+            "port": 8000,  # like the sample shop
             "health": "/health",
             "routes": [
                 {"path": "/notes/", "timeout_ms": 20000},

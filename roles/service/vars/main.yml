@@ -64,7 +64,6 @@ __service_absent: []
 
 __service_numbers: "{{ services | map(attribute='number') }}"
 __service_names: "{{ services | map(attribute='name') }}"
-__service_ports: "{{ __service_all | map(attribute='port') | select }}"
 __service_webs: "{{ __service_all | selectattr('kind', 'eq', 'web') }}"
 __service_bad_images: >-
   {{ __service_all | selectattr('image') | rejectattr('image', 'match', __service_image_pattern) }}
@@ -112,9 +111,6 @@ __service_rules:
       network and the user IDs of a service. Use 1 to 200, and never the number of a service that ran before.
   - that: __service_numbers | select('lt', 1) | length == 0 and __service_numbers | select('gt', 200) | length == 0
     msg: "services: numbers must be between 1 and 200 (they are {{ __service_numbers | join(', ') }})."
-  - that: __service_ports | unique | length == __service_ports | length
-    msg: >-
-      services: ports must be unique, so that a port identifies a service (they are {{ __service_ports | join(', ') }}).
   - that: __service_all | rejectattr('port', 'in', range(1, 65536)) | length == 0
     msg: >-
       services: ports must be between 1 and 65535 (they are {{ __service_all | map(attribute='port') | join(', ') }}).

@@ -967,7 +967,7 @@ argument_specs:
             type: int
             default: 1
           port:
-            description: Port of plain HTTP in the container. Each service needs another one.
+            description: Port of plain HTTP in the container.
             type: int
             required: true
           health:
