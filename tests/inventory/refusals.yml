@@ -196,6 +196,10 @@ service:
     says: ["`needs.postgres` of orders-api sets DATABASE_URL, and so does its `settings`"]
   - change: {image: "orders:latest"}
     says: ["services: `image` of orders-api must have the form REPOSITORY@sha256:DIGEST (it is orders:latest)", digest]
+  - change: {kind: worker, routes: [], health: "", port: 0}
+    says: ["services: ports must be between 1 and 65535", Only a worker without `health` and `metrics` needs none]
+  - change: {health: ""}
+    says: ["services: `health` of orders-api must be a path"]
   - change: {secrets: [no_such_secret]}
     says: [the secret no_such_secret is unknown or empty]
   - vars: {orders_hmac_key: ""}

@@ -34,7 +34,7 @@ STARTED = f"systemctl show --property=InvocationID --value svc-{NAME}@1"
 
 
 def entries(site: Site, folder: Path) -> list[dict[str, object]]:
-    """Return the application, and a second service that shares its database."""
+    """Return the application, and a worker without a port that shares its database."""
     archive = folder / "notes.tar"
     added = {"opt/lib": app_image.site_packages(SOURCE / "requirements.txt"), "opt/notes.py": SOURCE / "notes.py"}
     digest = images.variant(
@@ -69,10 +69,8 @@ def entries(site: Site, folder: Path) -> list[dict[str, object]]:
             **both,
             "name": ADMIN,
             "number": 79,
-            "port": 9092,
-            "health": "/",
             "memory_mb": 64,
-            "command": ["python3", "-m", "http.server", "9092"],
+            "command": ["sh", "-c", 'sleep 1; test -z "$BROKEN" && exec sleep infinity'],
             "drain_seconds": 1,
             "needs": {"postgres": {"name": NAME, "owner": True}},
         },
@@ -142,6 +140,17 @@ def test_a_second_service_shares_the_database_as_its_owner(site: Site, notes: ht
     copy = "CREATE TEMP TABLE t AS TABLE django_session"
     assert sql(site, ADMIN, copy, f"TABLE t ORDER BY session_key != '{key}'") == key
     assert sql(site, ADMIN, "SELECT to_regclass('t')") == "None"
+
+
+@pytest.mark.usefixtures("notes")
+def test_a_worker_without_health_check_is_not_deployed_if_it_ends(site: Site, tmp_path: Path) -> None:
+    source, archive = site.lab.state / "artifacts" / "orders.tar", tmp_path / "broken.tar"
+    digest = images.variant(source, archive, "broken", Env=["PATH=/usr/bin:/bin", "BROKEN=1"])
+    status, printed = deploys.run(ADMIN, f"notes@{digest}", archive, service_ready_seconds=20)
+    assert status != 0
+    assert "does not keep running" in printed, deploys.complaint(printed)
+    running = site.ask_all(site.groups["app"], f"sudo podman inspect --format '{{{{.ImageName}}}}' {ADMIN}-1")
+    assert all(isinstance(image, str) and digest not in image for image in running.values()), running
 
 
 def test_a_rejected_message_becomes_a_dead_letter(notes: httpx.Client) -> None:

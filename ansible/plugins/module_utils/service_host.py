@@ -29,6 +29,8 @@ REMEMBERED = "/var/lib/freehold/replicas.json"
 # The host proxy checks replicas that are down once a second.
 POLL_SECONDS = 0.2
 HEALTH_TIMEOUT_SECONDS = 5
+# A worker without a health check is ready when it has run for this long.
+STEADY_SECONDS = 5
 # Bits of `srv_admin_state` in HAProxy's answer to `show servers state` (its management guide, section 9.3).
 FORCED_MAINT, FORCED_DRAIN = 0x01, 0x08
 
@@ -140,6 +142,14 @@ class Units:
             for unit in self._replicas()
             if unit["ActiveState"] == "active"
         }
+
+    def running_seconds(self, unit: str) -> float:
+        """Return for how long the container of a unit has run without a restart; 0 if it does not run."""
+        _, out, _ = self._run(["systemctl", "show", "--property=ActiveState,ActiveEnterTimestampMonotonic", unit])
+        shown = dict(line.split("=", 1) for line in out.splitlines())
+        if shown.get("ActiveState") != "active":
+            return 0
+        return time.monotonic() - int(shown["ActiveEnterTimestampMonotonic"]) / 1e6
 
     def alive(self) -> list[str]:
         """Return the units of replicas that run or that systemd will start again."""
@@ -347,7 +357,11 @@ def wait_ready(units: Units, proxy: HostProxy, service: Service, replica: int, s
     """Wait until a replica is ready and, for a web service, healthy in the host proxy; else raise FailedError."""
     give_up = time.monotonic() + seconds
     while True:
-        problem = is_ready(service, replica)
+        if service.health:
+            problem = is_ready(service, replica)
+        else:
+            is_steady = units.running_seconds(service.unit(replica)) >= STEADY_SECONDS
+            problem = "" if is_steady else f"it does not keep running for {STEADY_SECONDS} s"
         if not problem and service.is_web:
             server = proxy.servers(service).get(replica)
             if server is None:

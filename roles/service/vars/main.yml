@@ -65,6 +65,9 @@ __service_absent: []
 __service_numbers: "{{ services | map(attribute='number') }}"
 __service_names: "{{ services | map(attribute='name') }}"
 __service_webs: "{{ __service_all | selectattr('kind', 'eq', 'web') }}"
+__service_workers: "{{ __service_all | rejectattr('kind', 'eq', 'web') }}"
+__service_checked: "{{ __service_webs + __service_workers | selectattr('health') }}"
+__service_listening: "{{ __service_checked + __service_workers | rejectattr('health') | selectattr('metrics') }}"
 __service_bad_images: >-
   {{ __service_all | selectattr('image') | rejectattr('image', 'match', __service_image_pattern) }}
 __service_empty_secrets: >-
@@ -111,13 +114,14 @@ __service_rules:
       network and the user IDs of a service. Use 1 to 200, and never the number of a service that ran before.
   - that: __service_numbers | select('lt', 1) | length == 0 and __service_numbers | select('gt', 200) | length == 0
     msg: "services: numbers must be between 1 and 200 (they are {{ __service_numbers | join(', ') }})."
-  - that: __service_all | rejectattr('port', 'in', range(1, 65536)) | length == 0
+  - that: __service_listening | rejectattr('port', 'in', range(1, 65536)) | length == 0
     msg: >-
-      services: ports must be between 1 and 65535 (they are {{ __service_all | map(attribute='port') | join(', ') }}).
-  - that: __service_all | map(attribute='health') | reject('match', '^/') | length == 0
+      services: ports must be between 1 and 65535 (they are {{ __service_listening | map(attribute='port')
+      | join(', ') }}). Only a worker without `health` and `metrics` needs none.
+  - that: __service_checked | map(attribute='health') | reject('match', '^/') | length == 0
     msg: >-
-      services: `health` of {{ __service_all | rejectattr('health', 'match', '^/') | map(attribute='name')
-      | join(', ') }} must be a path such as /readyz (it is {{ __service_all | rejectattr('health', 'match', '^/')
+      services: `health` of {{ __service_checked | rejectattr('health', 'match', '^/') | map(attribute='name')
+      | join(', ') }} must be a path such as /readyz (it is {{ __service_checked | rejectattr('health', 'match', '^/')
       | map(attribute='health') | join(', ') }}). A replica must answer 200 there when it can take requests.
   - that: __service_all | rejectattr('replicas', 'in', range(0, __service_most_replicas + 1)) | length == 0
     msg: >-

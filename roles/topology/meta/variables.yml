@@ -967,13 +967,15 @@ argument_specs:
             type: int
             default: 1
           port:
-            description: Port of plain HTTP in the container.
+            description: Port of plain HTTP in the container. A worker needs one only for C(health) and C(metrics).
             type: int
-            required: true
+            default: 0
           health:
-            description: Path that answers 200 while a replica can take requests.
+            description: >-
+              Path that answers 200 while a replica can take requests. A worker without one is ready when it has run for
+              five seconds.
             type: str
-            required: true
+            default: ''
           metrics:
             description: Path of a replica's metrics for Prometheus. Empty, if it has none.
             type: str
