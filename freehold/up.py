@@ -296,7 +296,7 @@ def _unused(inventory: str) -> list[str]:
     """Return the optional stores that the inventory has, and that no service may connect to."""
     found = next(iter(playbooks.variables(inventory, "app", "topology_services", "groups").values()))
     used = {name for service in found["topology_services"] for name in service["egress"]}
-    used |= {"rabbitmq"} if "amqp" in used else set()
+    used |= {"rabbitmq"} if "rabbitmq_proxy" in used else set()
     return [store for store in ("valkey", "rabbitmq") if found["groups"].get(store) and store not in used]
 
 

@@ -36,6 +36,12 @@ def given(one: dict[str, Any], secret: str = "old", step: object = None) -> dict
     return needs_given([one], inventory)
 
 
+def test_each_need_leads_to_an_endpoint_at_the_host_proxy() -> None:
+    endpoints = specs.read(paths.ROLES / "topology").defaults["topology_endpoints"]
+    egress = service(needs=EVERYTHING)["egress"]
+    assert [endpoints[name]["gateway"] for name in egress] == [True] * len(EVERYTHING)
+
+
 def test_other_spellings_of_an_option_mean_the_same() -> None:
     usual = {"postgres": {"connections": 5, "owner": False, "extensions": ["vector"]}, "login": {}}
     other = {"postgres": {"connections": "5", "owner": "no", "extensions": ["pgvector"], "name": None}, "login": None}

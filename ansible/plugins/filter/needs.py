@@ -20,7 +20,7 @@ CONNECTIONS = 10
 OWNER_CONNECTIONS = 3
 # Extensions that PostgreSQL's own package lacks, with the end of their package's name.
 PACKAGES = {"vector": "pgvector"}
-EGRESS = {"postgres": "postgres", "rabbitmq": "amqp", "bucket": "storage", "login": "identity"}
+EGRESS = {"postgres": "postgres", "rabbitmq": "rabbitmq_proxy", "bucket": "storage", "login": "identity"}
 
 
 @dataclass(frozen=True)

@@ -7,7 +7,7 @@ __base_oldest_ansible: "2.19"
 __base_groups: >-
   {{ ['edge', 'app', 'etcd', 'postgres']
      + ['valkey', 'rabbitmq'] | select('in', topology_services | map(attribute='egress') | flatten
-                                             | map('replace', 'amqp', 'rabbitmq')) | list
+                                             | map('replace', 'rabbitmq_proxy', 'rabbitmq')) | list
      + ['registry', 'identity', 'prometheus', 'alertmanager'] }}
 __base_missing_groups: >-
   {{ __base_groups | reject('in', groups | dict2items | selectattr('value') | map(attribute='key')) }}

@@ -54,7 +54,7 @@ __host_proxy_identity_gateways: >-
      | map('regex_replace', '^(.*)$', topology_service_network_prefix ~ '.\1.1') }}
 
 __host_proxy_amqp_gateways: >-
-  {{ __host_proxy_services | selectattr('egress', 'contains', 'amqp')
+  {{ __host_proxy_services | selectattr('egress', 'contains', 'rabbitmq_proxy')
      | map(attribute='number')
      | map('regex_replace', '^(.*)$', topology_service_network_prefix ~ '.\1.1') }}
 

@@ -164,12 +164,12 @@ topology_access:
 # - `resolvers`: the name servers in topology_resolvers, over TCP and UDP
 # - `internet`: all addresses except private ones and those of the platform
 topology_endpoints:
-  amqp: {gateway: true, ports: [15471]}
   identity: {gateway: true, ports: [15480]}
   internet: {internet: true, ports: [443]}
   names: {resolvers: true, ports: [53]}
   postgres: {gateway: true, ports: [15432, 15433]}
   rabbitmq: {tiers: [data, broker], ports: [5671]}
+  rabbitmq_proxy: {gateway: true, ports: [15471]}
   storage: {gateway: true, ports: [15490]}
   traces: {gateway: true, ports: [15418]}
   valkey: {tiers: [data, shard], ports: [7000, 7001, 7100, 7101]}

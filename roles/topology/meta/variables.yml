@@ -428,7 +428,6 @@ argument_specs:
         description: Targets that containers can connect to, by their names for C(egress) in C(services).
         type: dict
         default:
-          amqp: {gateway: true, ports: [15471]}
           identity:
             gateway: true
             ports:
@@ -452,6 +451,7 @@ argument_specs:
               - broker
             ports:
               - 5671
+          rabbitmq_proxy: {gateway: true, ports: [15471]}
           storage: {gateway: true, ports: [15490]}
           traces:
             gateway: true
