@@ -14,14 +14,6 @@ SECRETS_GROUP = "1{number:03d}065536"
 SPARE_FOLDER = "secrets-rotation"
 
 
-def with_defaults(service: dict[str, Any]) -> dict[str, Any]:
-    """Return a service with the defaults that depend on its routes."""
-    routes = service["routes"]
-    if isinstance(routes, list):  # otherwise refused later, with a better message
-        routes = [{"path": "/", **route} if isinstance(route, dict) else route for route in routes]
-    return {"kind": "web" if routes else "worker", **service, "routes": routes}
-
-
 def service_files(
     services: list[dict[str, Any]],
     images: dict[str, str],
@@ -131,4 +123,4 @@ class FilterModule:
 
     def filters(self) -> dict[str, Any]:
         """Return them by name."""
-        return {one.__name__: one for one in (keeper_services, service_files, service_memory, with_defaults)}
+        return {one.__name__: one for one in (keeper_services, service_files, service_memory)}

@@ -1,0 +1,21 @@
+"""The defaults of an entry of `services` that depend on its other keys."""
+
+from __future__ import annotations
+
+from typing import Any
+
+
+def with_defaults(service: dict[str, Any]) -> dict[str, Any]:
+    """Return a service with the defaults that depend on its routes."""
+    routes = service["routes"]
+    if isinstance(routes, list):  # otherwise refused later, with a better message
+        routes = [{"path": "/", **route} if isinstance(route, dict) else route for route in routes]
+    return {"kind": "web" if routes else "worker", **service, "routes": routes}
+
+
+class FilterModule:
+    """The filters of this file."""
+
+    def filters(self) -> dict[str, Any]:
+        """Return them by name."""
+        return {"with_defaults": with_defaults}
