@@ -298,6 +298,7 @@ def test_a_power_cut_fails_no_read_and_needs_no_restart(site: Site, notes: httpx
     pause = min(one.ended for one in writes if one.is_right and one.sent > cut) - cut
     print(f"power cut of a {role}: {len(failed)} of {len(reads)} reads failed, first write after {pause:.1f} s")
     health.wait_until_whole(site)
+    assert len(reads) - len(in_flight) > WRITABLE_SECONDS / PAUSE_SECONDS
     assert failed == []
     assert pause < WRITABLE_SECONDS
     assert site.ask_all(others, STARTED) == started
