@@ -31,7 +31,7 @@ file=$(mktemp /run/freehold-psql.XXXXXX)
 cat >"$file"
 echo "$file"
 """
-# A dump can run commands of the shell, so the client has no rights on the host.
+# The client runs as nobody, because a dump can contain commands for the shell.
 RUN_CLIENT = """
 set -e
 cd /
