@@ -6,8 +6,9 @@ from typing import Any
 from urllib.parse import urlsplit
 
 import pytest
-from ansible_collections.freehold.platform.plugins.filter.needs import all_needs, needs_clashes, with_needs
+from ansible_collections.freehold.platform.plugins.filter.needs import all_needs, needs_clashes
 from ansible_collections.freehold.platform.plugins.filter.needs_credentials import needs_given, needs_users
+from ansible_collections.freehold.platform.plugins.filter.needs_options import with_needs
 from ansible_collections.freehold.platform.plugins.filter.service_files import service_files
 
 from freehold import paths, rotation, specs

@@ -6,111 +6,18 @@ Nothing here is secret. needs_credentials.py adds the passwords.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from ansible.module_utils.parsing.convert_bool import boolean
+from ansible_collections.freehold.platform.plugins.filter.needs_options import DEAD, OPTIONS, read_needs
 
-NAME = "[a-z][a-z0-9-]{0,39}"
-DEAD = "-dead"
 OWNER = "_owner"
 CONNECTIONS = 10
 # For migrations and imports.
 OWNER_CONNECTIONS = 3
 # Extensions that PostgreSQL's own package lacks, with the end of their package's name.
 PACKAGES = {"vector": "pgvector"}
-EGRESS = {"postgres": "postgres", "rabbitmq": "rabbitmq_proxy", "bucket": "storage", "login": "identity"}
-
-
-@dataclass(frozen=True)
-class Option:
-    """An option of a need. `read` raises ValueError or TypeError for a value that is not `right`."""
-
-    read: Callable[[Any], Any]
-    right: str
-
-
-def _text(pattern: str) -> Callable[[Any], str]:
-    def read(value: object) -> str:
-        if isinstance(value, Mapping | list | bool) or not re.fullmatch(pattern, str(value)):
-            raise ValueError(value)
-        return str(value)
-
-    return read
-
-
-def _texts(pattern: str) -> Callable[[Any], list[str]]:
-    def read(values: object) -> list[str]:
-        if not isinstance(values, list):
-            raise TypeError(values)
-        return list(map(_text(pattern), values))
-
-    return read
-
-
-_NAME = Option(_text(NAME), "at most 40 lowercase letters, digits and hyphens, starting with a letter")
-_SWITCH = Option(boolean, "true or false")
-OPTIONS = {
-    "postgres": {
-        "name": _NAME,
-        "owner": _SWITCH,
-        "connections": Option(lambda value: int(_text("[1-9][0-9]{0,3}")(value)), "a number from 1 to 9999"),
-        "extensions": Option(_texts("[a-z][a-z0-9_-]{0,62}"), "a list of names such as [pg_trgm, vector]"),
-    },
-    "rabbitmq": {
-        "name": _NAME,
-        "queues": Option(
-            _texts(rf"(?!amq\.)[A-Za-z0-9_][A-Za-z0-9_.-]{{0,99}}(?<!{DEAD})"),
-            f"a list of names of letters, digits and _.- that neither start with amq. nor end with {DEAD}",
-        ),
-    },
-    "bucket": {
-        "name": _NAME,
-        "public": _SWITCH,
-        "quota_mb": Option(lambda value: int(_text("[0-9]{1,12}")(value)), "a number, 0 or more"),
-    },
-    "login": {
-        "name": _NAME,
-        "callbacks": Option(
-            _texts(r"(https://[^/*\s]+)?/[^*\s]*"), "a list of paths or of addresses with https://, without wildcards"
-        ),
-    },
-}
-
-
-def _read(service: Mapping[str, Any]) -> tuple[dict[str, dict[str, Any]], list[str]]:
-    """Return the valid needs of a service, each with its `name`, and a message for everything else."""
-    given, place = service.get("needs") or {}, f"of {service.get('name')}"
-    if not isinstance(given, Mapping):
-        return {}, [f"`needs` {place} must be a mapping such as {{postgres: {{}}}} (it is {given})"]
-    needs, problems = {}, []
-    for kind, options in given.items():
-        if kind not in OPTIONS:
-            problems.append(f"`needs` {place} can have {', '.join(OPTIONS)} (it has {kind})")
-        elif not isinstance(options, Mapping | None):
-            problems.append(f"`needs.{kind}` {place} must be a mapping such as {{}} (it is {options})")
-        else:
-            needs[kind] = {"name": str(service.get("name"))}
-            for key, value in (options or {}).items():
-                if key not in OPTIONS[kind]:
-                    problems.append(f"`needs.{kind}` {place} can have {', '.join(OPTIONS[kind])} (it has {key})")
-                elif value is not None:
-                    try:
-                        needs[kind][key] = OPTIONS[kind][key].read(value)
-                    except (TypeError, ValueError):
-                        problems.append(
-                            f"`needs.{kind}.{key}` {place} must be {OPTIONS[kind][key].right} (it is {value})"
-                        )
-    return needs, problems
-
-
-def with_needs(service: Mapping[str, Any]) -> dict[str, Any]:
-    """Return a service whose needs have their names, and whose `egress` leads to them."""
-    needs, egress = _read(service)[0], service["egress"]
-    if isinstance(egress, list):  # otherwise refused later, with a better message
-        egress = [*egress, *(EGRESS[kind] for kind in needs if EGRESS[kind] not in egress)]
-    return {**service, "needs": needs, "egress": egress}
 
 
 def callbacks(service: Mapping[str, Any], login: Mapping[str, Any], url: str) -> list[str]:
@@ -181,7 +88,7 @@ def all_needs(services: Iterable[Mapping[str, Any]], url: str) -> dict[str, Any]
     found: dict[str, dict[str, Shared]] = {kind: {} for kind in OPTIONS}
     problems = []
     for service in services:
-        needs, wrong = _read(service) if isinstance(service, Mapping) else ({}, [])
+        needs, wrong = read_needs(service) if isinstance(service, Mapping) else ({}, [])
         problems += wrong
         for kind, options in needs.items():
             more = {"callbacks": callbacks(service, options, url)} if kind == "login" else {}
@@ -232,4 +139,4 @@ class FilterModule:
 
     def filters(self) -> dict[str, Any]:
         """Return them by name."""
-        return {one.__name__: one for one in (with_needs, all_needs, needs_clashes)}
+        return {one.__name__: one for one in (all_needs, needs_clashes)}
