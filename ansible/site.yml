@@ -84,12 +84,19 @@
       tags: [always]
   roles:
     - role: backup
+
+- name: Restore the databases after a disaster
+  hosts: "{{ ['postgres', 'registry'] if recover | default(false) | bool else '!all' }}"
+  strategy: freehold.platform.freehold
+  force_handlers: true
+  become: true
+  any_errors_fatal: true
+  gather_facts: false
   tasks:
-    - name: Restore the databases after a disaster
+    - name: Restore them from the second place
       ansible.builtin.include_role:
         name: backup
         tasks_from: recover_database.yml
-      when: recover | default(false) | bool
 
 - name: Configure PostgreSQL and PgBouncer
   hosts: postgres
@@ -235,7 +242,7 @@
     - role: registry
 
 - name: Restore the other data after a disaster
-  hosts: [postgres, registry]
+  hosts: "{{ ['postgres', 'registry'] if recover | default(false) | bool else '!all' }}"
   strategy: freehold.platform.freehold
   force_handlers: true
   become: true
@@ -246,7 +253,6 @@
       ansible.builtin.include_role:
         name: backup
         tasks_from: recover_files.yml
-      when: recover | default(false) | bool
 
 - name: Configure users and clients in Keycloak
   hosts: identity
