@@ -148,6 +148,27 @@
       register: firewall_closed
       failed_when: "'TimeoutError' not in firewall_closed.stderr"
 
+    - name: Start a host proxy on all addresses
+      ansible.builtin.command:
+        argv: [systemd-run, --unit=verify-proxy, --collect, python3, -c, "{{ firewall_listen }}", 0.0.0.0, "15432"]
+      changed_when: true
+
+    - name: Connect to it at the service's own gateway
+      ansible.builtin.command:
+        argv: "{{ firewall_inside + ['python3', '-c', firewall_connect, firewall_gateway, '15432'] }}"
+      changed_when: false
+      register: firewall_own
+      until: firewall_own is success
+      delay: 1
+
+    # At the gateway of another service, the same port can lead to that service's data.
+    - name: Check that the container cannot reach it at other addresses of the host
+      ansible.builtin.command:
+        argv: "{{ firewall_inside + ['python3', '-c', firewall_connect, address, '15432'] }}"
+      changed_when: false
+      register: firewall_foreign
+      failed_when: "'TimeoutError' not in firewall_foreign.stderr"
+
     - name: Check that a container's packets for a service without a bridge stay on the host
       ansible.builtin.command:
         argv: >-
@@ -171,7 +192,7 @@
       ansible.builtin.systemd_service:
         name: "{{ item }}"
         state: stopped
-      loop: [verify-replica, verify-stores]
+      loop: [verify-replica, verify-stores, verify-proxy]
 
     - name: Remove the namespace and the connections to it
       ansible.builtin.command: ip netns delete verify
