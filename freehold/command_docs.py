@@ -55,8 +55,8 @@ def _options() -> Iterator[str]:
 
 def _option(command: str, option: Described) -> str:
     is_flag = isinstance(option, click.Option) and option.is_flag
-    typed = option.opts[0] if is_flag else option.typed(option.example, make=False) or option.metavar
-    make = option.typed("1" if is_flag else option.example, make=True)
+    value = "1" if is_flag else option.example
+    typed, make = option.typed(value, make=False) or option.metavar, option.typed(value, make=True)
     default = option.default if isinstance(option.default, str | int | float) and not is_flag else ""
     return row(command, code(typed), code(make), code(default), str(option.help))
 

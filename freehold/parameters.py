@@ -48,10 +48,15 @@ class Described(RichParameter):
         return self.opts[0] if isinstance(self, click.Option) else self.human_readable_name
 
     def typed(self, value: str, *, make: bool) -> str:
-        """Return the parameter with a value as users type it; nothing if make has no variable for it."""
+        """Return the parameter with a value as users type it; nothing if make has no variable for it.
+
+        The value of a flag is "1".
+        """
         if make:
             return f"{self.envvar}={shlex.quote(value)}" if self.envvar else ""
-        return f"{self.opts[0]} {shlex.quote(value)}" if isinstance(self, click.Option) else value
+        if not isinstance(self, click.Option):
+            return value
+        return self.opts[0] if self.is_flag else f"{self.opts[0]} {shlex.quote(value)}"
 
 
 class Option(Described, RichOption):

@@ -148,6 +148,13 @@ def test_hints_are_typed_like_the_current_command() -> None:
             assert hint("status", inventory="lab") == f"{program} status"
 
 
+@pytest.mark.parametrize(("program", "flag"), [(MAKE, "CANARY=1"), ("freehold", "--canary")])
+def test_a_hint_with_a_flag(program: str, flag: str) -> None:
+    """Only make gives a flag a value."""
+    with click.Context(cli.freehold, info_name=program):
+        assert hint("deploy", canary="1") == f"{program} deploy {flag}"
+
+
 def test_a_shell_completes_names(tmp_path: Path) -> None:
     """With the code that `freehold completion bash` prints."""
     program = tmp_path / "freehold"
