@@ -49,6 +49,11 @@ def _upgrade(current: Phase) -> Result:
     return run_checks([Check("upgrade", ["tests/upgrade/run", "--quiet"], is_pytest=True)], current)
 
 
+def _valkey(current: Phase) -> Result:
+    prerequisites.ensure({"npm": "npm"}, current, LOGS / "prerequisites.log")
+    return _in_lab("valkey", "tests/system", layout="three")(current)
+
+
 def _package(current: Phase) -> Result:
     return run_checks([pytest("package", ["tests/package"], {**os.environ, PART: "package"})], current)
 
@@ -75,9 +80,10 @@ PARTS: dict[str, Part] = {
         _in_lab("services", "tests/system", "tests/operations"),
     ),
     "needs": Part(
-        "a Django application with its own database, queue, bucket and login",
+        "a Django application with its own database, queue, bucket and login; external servers",
         _in_lab("needs", "tests/system", layout="three"),
     ),
+    "valkey": Part("Celery and BullMQ with a Valkey of their own, during faults", _valkey),
     "scaling": Part(
         "replicas and app hosts that follow the load", _in_lab("scaling", "tests/system", "tests/operations")
     ),

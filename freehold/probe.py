@@ -24,6 +24,7 @@ OLD_DAYS = 7
 PENDING = "/usr/local/lib/freehold/pending-updates"
 PATRONI = "/etc/freehold/patroni/patroni.yml"
 SPREAD = "/etc/valkey/spread.json"
+OWN_VALKEYS = "/etc/valkey/own/*.server.conf"
 # Debian's package of each part, and the unit that its role enables. Hosts can have packages that they do not use.
 PARTS = {
     "etcd-server": "etcd.service",
@@ -84,16 +85,38 @@ def etcd(endpoints: str) -> Any:  # noqa: ANN401
         raise RuntimeError(f"etcdctl: {result.stderr.strip()}") from None
 
 
+def ask_valkey(address: str, port: int, login: dict[str, str], *words: str) -> str:
+    """Return the answer of an instance."""
+    options = ["--no-auth-warning", "--tls", "--cacert", f"{PKI}/ca.crt", "--user", login["user"]]
+    return run(
+        *("valkey-cli", "-h", address, "-p", str(port), *options, *words),
+        REDISCLI_AUTH=login["password"],
+        VALKEYCLI_AUTH=login["password"],
+    )
+
+
+def own_valkey(settings: str, login: dict[str, str]) -> dict[str, Any]:
+    """Return the role and the memory of this host's server of a service's Valkey."""
+    with open(settings, encoding="utf-8") as file:
+        port = int(file.read().partition("\ntls-port ")[2].split()[0])
+    lines = ask_valkey(login["address"], port, login, "info", "replication", "memory").splitlines()
+    info = {name: value for name, _, value in (line.partition(":") for line in lines)}
+    if "role" not in info:
+        raise RuntimeError(f"valkey-cli: {' '.join(lines)}")
+    return {
+        "primary": info["role"] == "master",
+        "needs_replicas": "min_slaves_good_slaves" in info,
+        "follows": info.get("master_link_status") == "up",
+        "used_mb": round(int(info["used_memory"]) / 2**20),
+        "most_mb": round(int(info["maxmemory"]) / 2**20),
+    }
+
+
 def valkey(address: str, port: int, login: dict[str, str]) -> dict[str, Any]:
     """Return a cluster's state and nodes as one of its instances sees them."""
 
     def ask(*words: str) -> str:
-        options = ["--no-auth-warning", "--tls", "--cacert", f"{PKI}/ca.crt", "--user", login["user"]]
-        return run(
-            *("valkey-cli", "-h", address, "-p", str(port), *options, *words),
-            REDISCLI_AUTH=login["password"],
-            VALKEYCLI_AUTH=login["password"],
-        )
+        return ask_valkey(address, port, login, *words)
 
     state = next(
         line.partition(":")[2].strip() for line in ask("cluster", "info").splitlines() if "cluster_state" in line
@@ -257,6 +280,9 @@ def status(vip: str = "") -> dict[str, Any]:
         answers["valkey"] = {
             name: tell(valkey, address, ports[0], spread) for name, ports in spread["clusters"].items()
         }
+        answers["own_valkeys"] = {
+            os.path.basename(file).partition(".")[0]: tell(own_valkey, file, spread) for file in glob.glob(OWN_VALKEYS)
+        }
     if "patroni" in known:
         answers["patroni"] = tell(patroni)
     if "etcd-server" in known:
@@ -270,12 +296,48 @@ def status(vip: str = "") -> dict[str, Any]:
     return answers
 
 
+def database(name: str) -> dict[str, int] | None:
+    """Return the size and the connections of a database, if this host is its primary."""
+    query = (
+        "SELECT pg_database_size(datid) >> 20, numbackends FROM pg_stat_database "  # noqa: S608
+        f"WHERE datname = '{name}' AND NOT pg_is_in_recovery()"
+    )
+    found = run("runuser", "-u", "postgres", "--", "psql", "-XAtF", " ", "-c", query).split()
+    return {"mb": int(found[0]), "connections": int(found[1])} if found else None
+
+
+def queues(vhost: str) -> dict[str, int]:
+    """Return the number of messages in each queue of a virtual host."""
+    listed = run("rabbitmqctl", "list_queues", "--vhost", vhost, "--formatter", "json", "name", "messages")
+    return {one["name"]: one["messages"] for one in json.loads(listed)}
+
+
+def service(name: str, *needs: str) -> dict[str, Any]:
+    """Return this host's replicas of a service, and its part of the needs. Each need is KIND:NAME."""
+    listed = json.loads(run("systemctl", "list-units", "--output=json", f"svc-{name}@*"))
+    answers: dict[str, Any] = {"replicas": {re.split("[@.]", one["unit"])[1]: one["sub"] for one in listed}}
+    for path in glob.glob(f"/etc/containers/systemd/freehold/svc-{name}@.container"):
+        with open(path, encoding="utf-8") as file:
+            answers["image"] = file.read().partition("\nImage=")[2].split()[0].partition("/")[2]
+    named = dict(need.split(":") for need in needs)
+    if "postgres" in named and os.path.exists(PATRONI):
+        answers["postgres"] = tell(database, named["postgres"])
+    if "rabbitmq" in named and PARTS["rabbitmq-server"] in enabled():
+        answers["rabbitmq"] = tell(queues, named["rabbitmq"])
+    for path in glob.glob(OWN_VALKEYS.replace("*", named["valkey"])) if "valkey" in named else []:
+        with open(SPREAD, encoding="utf-8") as file:
+            answers["valkey"] = tell(own_valkey, path, json.load(file))
+    return answers
+
+
 def main(what: str, *arguments: str) -> None:
     """Print the answers about one kind of host."""
     if what == "edge":
         answers = edge(*arguments)
     elif what == "status":
         answers = status(*arguments)
+    elif what == "service":
+        answers = service(*arguments)
     elif what == "rabbitmq":
         answers = {"rabbitmq": tell(rabbitmq)}
     else:

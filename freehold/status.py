@@ -63,6 +63,7 @@ class Status:
     vip: str
     vip_hosts: list[str] = field(default_factory=list)
     leaders: dict[str, list[str]] = field(default_factory=dict)
+    valkeys: dict[str, list[str]] = field(default_factory=dict)
     queues: dict[str, str] = field(default_factory=dict)
     replicas: dict[str, Count] = field(default_factory=dict)
     tiers: dict[str, Count] = field(default_factory=dict)
@@ -96,9 +97,14 @@ def read(inventory: str) -> Status:
     names = ("address", "zone", "group_names", "topology_vip", "topology_state_dir", "alertmanager_receivers")
     variables = playbooks.variables(inventory, "all", *names, *recovery_sheet.VARIABLES)
     vip = next(iter(variables.values()))["topology_vip"]
-    probe = f"{shlex.quote(str(PROBE))} status {vip} executable=python3"
+    return summarise(inventory, variables, ask(inventory, "status", *filter(None, [vip])))
+
+
+def ask(inventory: str, *words: str) -> Answers:
+    """Return what the probe answers on each host, or the `problem` why it does not."""
+    probe = f"{shlex.join([str(PROBE), *words])} executable=python3"
     said = playbooks.ask(inventory, "all", "ansible.builtin.script", probe)
-    return summarise(inventory, variables, {host: _answer(answer) for host, answer in said.items()})
+    return {host: _answer(answer) for host, answer in said.items()}
 
 
 def summarise(inventory: str, variables: Answers, answers: Answers) -> Status:
@@ -118,6 +124,7 @@ def summarise(inventory: str, variables: Answers, answers: Answers) -> Status:
     if status.vip:
         status.problems += _unless_one(f"virtual IP {status.vip}", status.vip_hosts)
     _add_leaders(status, answers)
+    _add_own_valkeys(status, answers)
     _add_alerts(status, answers)
     _add_restarts(status, answers)
     status.problems += [f"{host}: {answer['problem']}" for host, answer in answers.items() if answer.get("problem")]
@@ -188,6 +195,21 @@ def _add_leaders(status: Status, answers: Answers) -> None:
         status.queues[queue["queue"]] = brokers.get(broker, broker)
     if _runs(status, "rabbitmq") and not status.queues:
         status.problems.append("RabbitMQ: no queue is known")
+
+
+def _add_own_valkeys(status: Status, answers: Answers) -> None:
+    """Add the primary of each Valkey that a service has for itself, and each server that does not follow it."""
+    for host, answer in answers.items():
+        for name, server in sorted(answer.get("own_valkeys", {}).items()):
+            primaries = status.valkeys.setdefault(name, [])
+            if isinstance(server, str):
+                status.problems.append(f"Valkey of {name}: {host}: {server}")
+            elif server["primary"]:
+                primaries.append(host)
+            elif not server["follows"]:
+                status.problems.append(f"Valkey of {name}: {host} does not follow the primary")
+    for name, primaries in status.valkeys.items():
+        status.problems += _unless_one(f"primary of the Valkey of {name}", primaries)
 
 
 def _runs(status: Status, group: str) -> bool:
@@ -263,6 +285,7 @@ def _print(status: Status) -> None:
         "etcd leader": leaders["etcd"],
         "Valkey sessions": leaders["valkey_sessions"],
         "Valkey cache": leaders["valkey_cache"],
+        **{f"Valkey of {name}": ", ".join(hosts) or "none" for name, hosts in status.valkeys.items()},
         "RabbitMQ queues": ", ".join(sorted(f"{queue} {host}" for queue, host in status.queues.items())) or "none",
         "replicas by load": ", ".join(f"{name} {count}" for name, count in status.replicas.items()),
         "hosts by load": ", ".join(f"{name} {count}" for name, count in status.tiers.items()),

@@ -15,7 +15,7 @@ def dashboard() -> Dashboard:
     """Return the dashboard."""
     return sheet(
         "valkey",
-        "Both clusters. Sessions are never removed to make room; the cache removes the keys that are used least.",
+        "Both clusters, and the Valkeys of services. Only caches remove keys to make room: those that are used least.",
         [
             Row("Health", [slots(), up(), primaries()]),
             Row("Load", [commands(), latency(), hits(), processor(), clients(), network()]),

@@ -891,6 +891,49 @@ tests:
       - eval_time: 3m
         alertname: ValkeyMemoryFull
         exp_alerts: []
+  - name: "ValkeyNoPrimary: the primary has no replica"
+    interval: 15s
+    input_series:
+      - series: 'up{cluster="store-shop", instance="data1", job="valkey"}'
+        values: '1x100'
+      - series: 'up{cluster="store-shop", instance="data2", job="valkey"}'
+        values: '1x100'
+      - series: 'up{cluster="store-shop", instance="data3", job="valkey"}'
+        values: '1x100'
+      - series: 'redis_instance_info{cluster="store-shop", instance="data1", job="valkey", role="master"}'
+        values: '1x100'
+      - series: 'redis_connected_slaves{cluster="store-shop", instance="data1", job="valkey"}'
+        values: '0x100'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: ValkeyNoPrimary
+        exp_alerts:
+          - exp_labels:
+              cluster: "store-shop"
+              severity: "critical"
+            exp_annotations:
+              dashboard: "/d/freehold-valkey"
+              runbook: "docs/runbooks/ValkeyNoPrimary.md"
+              summary: "None of the 3 servers of the Valkey store-shop is a primary with a replica."
+  - name: "ValkeyNoPrimary: not yet"
+    interval: 15s
+    input_series:
+      - series: 'up{cluster="store-shop", instance="data1", job="valkey"}'
+        values: '1x100'
+      - series: 'up{cluster="store-shop", instance="data2", job="valkey"}'
+        values: '1x100'
+      - series: 'up{cluster="store-shop", instance="data3", job="valkey"}'
+        values: '1x100'
+      - series: 'redis_instance_info{cluster="store-shop", instance="data1", job="valkey", role="master"}'
+        values: '1x100'
+      - series: 'redis_connected_slaves{cluster="store-shop", instance="data1", job="valkey"}'
+        values: '1x100'
+      - series: 'up{cluster="store-alone", instance="data1", job="valkey"}'
+        values: '1x100'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: ValkeyNoPrimary
+        exp_alerts: []
   - name: "ValkeySlotsUncovered: a third of the slots has no primary"
     interval: 15s
     input_series:

@@ -3,12 +3,17 @@
 # `facts` are what the host would say of itself.
 base:
   - change: {needs: {mysql: {}, postgres: {extension: [citext], connections: 0}, bucket: true}}
-    says: ["`needs` of orders-api can have postgres, rabbitmq, bucket, login (it has mysql)", "(it has extension)",
+    says: ["`needs` of orders-api can have postgres, valkey, rabbitmq, bucket, login, mail (it has mysql)",
+           "(it has extension)",
            "`needs.postgres.connections` of orders-api must be a number from 1 to 9999 (it is 0)",
            "`needs.bucket` of orders-api must be a mapping"]
   - change: {needs: {postgres: {}}}
     vars: {needs_secret: ""}
     says: [needs_secret is empty, vault.yml]
+  - change: {needs: {mail: {}, bucket: {from: s3, public: true}}}
+    vars: {external: {s3: {url: "https://s3.example.com"}}}
+    says: ["uses `external.mail`, which is missing", "`external.s3` lacks bucket, access_key, secret_key",
+           "`needs.bucket.public` of orders-api has no effect with `from`"]
   - vars: {memory_mb: 128}
     says: [memory_mb of data1 must be at least 256 (it is 128)]
   - facts: {distribution: Ubuntu, distribution_version: "24.04"}
@@ -134,6 +139,14 @@ pgbouncer:
   - vars: {pgbouncer_max_database_connections: 1, pgbouncer_pool_size: 20}
     says: ["pgbouncer_max_database_connections must be at least pgbouncer_pool_size, 20 (it is 1)"]
 valkey:
+  - change: {needs: {valkey: {cluster: true, name: orders}}}
+    says: ["`needs.valkey` of orders-api uses the name orders, and so does valkey_users"]
+  - change: {needs: {valkey: {memory_mb: 100000}}}
+    vars: {topology_access: []}
+    says: ["the Valkeys of `needs` can take 100024 MB on data1", topology_access must open the 200 ports]
+  - change: {needs: {valkey: {}}}
+    vars: {topology_valkey_hosts: [data1, data2]}
+    says: [topology_valkey_hosts must have at least 3 hosts]
   - vars: {valkey_admin_password: ""}
     says: [valkey_admin_password, is empty]
   - vars: {valkey_cache_memory_mb: 100000}
@@ -181,9 +194,9 @@ registry:
     says: ["services: the archive /nowhere does not exist on the controller"]
 podman: []
 host_proxy:
-  - change: {needs: {rabbitmq: {}}}
+  - change: {needs: {rabbitmq: {}, valkey: {}}}
     vars: {topology_ports: {amqps: 5671, postgres_read_write: 15432, postgres_read_only: 15433, identity: 15480}}
-    says: ["topology_ports must have `amqps_out: 15471`"]
+    says: ["topology_ports must have `amqps_out: 15471`", "topology_ports must have `valkey_out: 15479`"]
   - change: {egress: [storage]}
     vars: {swift_secret: ""}
     says: [a service has the egress storage or needs a bucket, Set swift_secret]

@@ -6,7 +6,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 import pytest
-from ansible_collections.freehold.platform.plugins.filter.needs import all_needs, needs_clashes
+from ansible_collections.freehold.platform.plugins.filter.needs import all_needs, needs_clashes, own_valkeys
 from ansible_collections.freehold.platform.plugins.filter.needs_credentials import needs_given, needs_users
 from ansible_collections.freehold.platform.plugins.filter.needs_options import with_needs
 from ansible_collections.freehold.platform.plugins.filter.service_files import service_files
@@ -14,7 +14,7 @@ from ansible_collections.freehold.platform.plugins.filter.service_files import s
 from freehold import paths, rotation, specs
 
 URL = "https://example.org"
-EVERYTHING: dict[str, Any] = {"postgres": {}, "rabbitmq": {}, "bucket": {}, "login": {}}
+EVERYTHING: dict[str, Any] = {"postgres": {}, "valkey": {}, "rabbitmq": {}, "bucket": {}, "login": {}}
 
 
 def service(name: str = "shop", **keys: object) -> dict[str, Any]:
@@ -23,7 +23,7 @@ def service(name: str = "shop", **keys: object) -> dict[str, Any]:
     return with_needs({"name": name, "number": 7, "gateway": "10.89.7.1", "least": 1, "settings": {}, **empty, **keys})
 
 
-def given(one: dict[str, Any], secret: str = "old", step: object = None) -> dict[str, Any]:  # noqa: S107
+def given(one: dict[str, Any], secret: str = "old", step: object = None, **external: object) -> dict[str, Any]:  # noqa: S107
     """Return what its containers get."""
     inventory = {
         "secret": secret,
@@ -33,6 +33,8 @@ def given(one: dict[str, Any], secret: str = "old", step: object = None) -> dict
         "url": URL,
         "issuer": f"{URL}/auth/realms/shop",
         "bucket_keys": {one["name"]: "key"},
+        "valkey_addresses": ["10.0.0.1", "10.0.0.2"],
+        "external": external,
     }
     return needs_given([one], inventory)
 
@@ -58,6 +60,8 @@ def test_other_spellings_of_an_option_mean_the_same() -> None:
         {"postgres": {"extensions": "vector"}},
         {"postgres": {"extensions": ['a"b']}},
         {"postgres": {"connections": True}},
+        {"valkey": {"memory_mb": 15}},
+        {"valkey": {"memory_mb": "1G"}},
         {"rabbitmq": {"queues": ["mails-dead"]}},
         {"rabbitmq": {"queues": ["amq.mine"]}},
         {"bucket": {"public": "perhaps"}},
@@ -94,6 +98,21 @@ def test_services_share_what_has_the_same_name() -> None:
     ]
 
 
+def test_a_shared_valkey_keeps_its_ports_when_a_service_is_added() -> None:
+    shop, worker = service(needs={"valkey": {}}), service("worker", number=3, needs={"valkey": {"name": "shop"}})
+    ports = {"valkey_own": 100, "valkey_sentinel": 400}
+    for services in ([shop], [worker, shop]):
+        (one,) = own_valkeys(all_needs(services, URL), ports)
+        assert (one["port"], one["sentinel_port"]) == (107, 407)
+
+
+def test_services_that_share_a_valkey_must_mean_the_same_servers() -> None:
+    both = [service(needs={"valkey": {"cluster": True}}), service("worker", needs={"valkey": {"name": "shop"}})]
+    assert all_needs(both, URL)["problems"] == [
+        "`needs.valkey` of shop and worker must have the same `cluster` and `evict`"
+    ]
+
+
 def test_a_callback_counts_for_each_host_of_the_routes() -> None:
     routes = [{"host": "Shop.example.org"}, {"path": "/shop/"}]
     (client,) = all_needs([service(needs={"login": {}}, routes=routes)], URL)["clients"]
@@ -107,7 +126,7 @@ def test_no_two_secrets_are_the_same_and_replicas_lack_the_owner() -> None:
         replica, owner = one["replica"]["variables"], urlsplit(one["one_off"]["variables"]["DATABASE_URL"]).password
         assert owner not in str(replica)
         found += [owner, replica["OIDC_CLIENT_SECRET"]]
-        found += [urlsplit(replica[variable]).password for variable in ("DATABASE_URL", "AMQP_URL")]
+        found += [urlsplit(replica[variable]).password for variable in ("DATABASE_URL", "REDIS_URL", "AMQP_URL")]
     assert len(set(found)) == len(found)
 
 

@@ -6,10 +6,11 @@ Nothing here is secret. needs_credentials.py adds the passwords.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from ansible_collections.freehold.platform.plugins.filter.external import external_needs
 from ansible_collections.freehold.platform.plugins.filter.needs_options import DEAD, OPTIONS, read_needs
 
 OWNER = "_owner"
@@ -18,6 +19,7 @@ CONNECTIONS = 10
 OWNER_CONNECTIONS = 3
 # Extensions that PostgreSQL's own package lacks, with the end of their package's name.
 PACKAGES = {"vector": "pgvector"}
+VALKEY_MB = 64
 
 
 def callbacks(service: Mapping[str, Any], login: Mapping[str, Any], url: str) -> list[str]:
@@ -31,7 +33,7 @@ def callbacks(service: Mapping[str, Any], login: Mapping[str, Any], url: str) ->
 
 @dataclass
 class Shared:
-    """A database, virtual host, bucket or client, and the options of each service that names it."""
+    """A database, Valkey, virtual host, bucket or client, and the options of each service that names it."""
 
     kind: str
     name: str
@@ -47,10 +49,18 @@ class Shared:
 
     def conflicts(self) -> Iterator[str]:
         """Yield a message for each option that cannot have different values, and has."""
-        for key in ("public", "quota_mb"):
+        for key in ("public", "quota_mb", "memory_mb", "evict"):
             if len(self.values(key)) > 1:
                 places = " and ".join(f"{one[key]} for {name}" for name, one in self.options.items() if key in one)
                 yield f"`needs.{self.kind}.{key}` of the shared {self.kind} {self.name} is {places}: give it once"
+
+
+def _mixed_clusters(shared: Shared) -> Iterator[str]:
+    """Yield a message if the services that share a Valkey would connect to different servers."""
+    if any(shared.values("cluster")):
+        wanted = {(one.get("cluster", False), one.get("evict", False)) for one in shared.options.values()}
+        if len(wanted) > 1:
+            yield f"`needs.valkey` of {' and '.join(shared.options)} must have the same `cluster` and `evict`"
 
 
 def _database(shared: Shared) -> dict[str, Any]:
@@ -83,25 +93,44 @@ def _queues(shared: Shared) -> Iterator[tuple[str, dict[str, Any]]]:
         yield name + DEAD, {"delivery-limit": -1}
 
 
-def all_needs(services: Iterable[Mapping[str, Any]], url: str) -> dict[str, Any]:
+def _valkey(shared: Shared, numbers: Mapping[str, object]) -> dict[str, Any]:
+    """Return a Valkey of services. The number of one of them determines its ports."""
+    return {
+        "name": shared.name,
+        "services": list(shared.options),
+        "number": numbers[shared.name if shared.name in shared.options else next(iter(shared.options))],
+        "memory_mb": max(shared.values("memory_mb"), default=VALKEY_MB),
+        "evict": any(shared.values("evict")),
+    }
+
+
+def all_needs(services: Sequence[Mapping[str, Any]], url: str, external: object = None) -> dict[str, Any]:
     """Return what the roles create for the needs of these services. `url` is the address that users open."""
     found: dict[str, dict[str, Shared]] = {kind: {} for kind in OPTIONS}
-    problems = []
-    for service in services:
-        needs, wrong = read_needs(service) if isinstance(service, Mapping) else ({}, [])
+    outside = external_needs(services, external)
+    problems, numbers = outside["problems"], {}
+    for service in (one for one in services if isinstance(one, Mapping)):
+        needs, wrong = read_needs(service)
         problems += wrong
+        numbers[str(service.get("name"))] = service.get("number")
         for kind, options in needs.items():
+            if "from" in options:
+                continue
             more = {"callbacks": callbacks(service, options, url)} if kind == "login" else {}
             shared = found[kind].setdefault(options["name"], Shared(kind, options["name"]))
             shared.options[str(service.get("name"))] = options | more
+    problems += [text for one in found["valkey"].values() for text in _mixed_clusters(one)]
     databases = [_database(one) for one in found["postgres"].values()]
     queues = [(one.name, *queue) for one in found["rabbitmq"].values() for queue in _queues(one)]
     return {
-        "problems": problems + [text for one in found["bucket"].values() for text in one.conflicts()],
+        "problems": problems + [text for kind in OPTIONS for one in found[kind].values() for text in one.conflicts()],
+        "external": outside["ways"],
         "used_by": {kind: {name: list(one.options) for name, one in found[kind].items()} for kind in OPTIONS},
         "databases": databases,
         "database_packages": sorted({PACKAGES[e] for one in databases for e in one["extensions"] if e in PACKAGES}),
         "database_users": [{"name": name} for one in databases for name in (one["owner"], one["name"])],
+        "valkeys": [_valkey(one, numbers) for one in found["valkey"].values() if not any(one.values("cluster"))],
+        "cluster_users": [name for name, one in found["valkey"].items() if any(one.values("cluster"))],
         "vhosts": list(found["rabbitmq"]),
         "broker_users": [
             {"name": name, "permissions": [{"vhost": name, "configure": ".*", "write": ".*", "read": ".*"}]}
@@ -122,6 +151,18 @@ def all_needs(services: Iterable[Mapping[str, Any]], url: str) -> dict[str, Any]
     }
 
 
+def own_valkeys(needs: Mapping[str, Any], ports: Mapping[str, int]) -> list[dict[str, Any]]:
+    """Return the Valkeys of `all_needs` with their ports. `ports` is `topology_ports`."""
+    return [
+        {
+            **one,
+            "port": int(ports.get("valkey_own", 0)) + int(one["number"]),
+            "sentinel_port": int(ports.get("valkey_sentinel", 0)) + int(one["number"]),
+        }
+        for one in needs["valkeys"]
+    ]
+
+
 def needs_clashes(needs: Mapping[str, Any], kind: str, places: Mapping[str, Iterable[object]]) -> list[str]:
     """Return a message for each need of a kind whose name is taken. `places` has the names by where they are."""
     ends = ("", OWNER) if kind == "postgres" else ("",)
@@ -129,6 +170,7 @@ def needs_clashes(needs: Mapping[str, Any], kind: str, places: Mapping[str, Iter
         f"`needs.{kind}` of {', '.join(services)} uses the name {name}{end}, and so does {place}"
         for place, taken in places.items()
         for name, services in needs["used_by"][kind].items()
+        if kind != "valkey" or name in needs["cluster_users"]
         for end in ends
         if name + end in map(str, taken)
     ]
@@ -139,4 +181,4 @@ class FilterModule:
 
     def filters(self) -> dict[str, Any]:
         """Return them by name."""
-        return {one.__name__: one for one in (all_needs, needs_clashes)}
+        return {one.__name__: one for one in (all_needs, own_valkeys, needs_clashes)}

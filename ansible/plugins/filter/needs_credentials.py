@@ -12,19 +12,30 @@ from dataclasses import dataclass
 from typing import Any
 from urllib.parse import urlsplit
 
+from ansible_collections.freehold.platform.plugins.filter.external import servers
 from ansible_collections.freehold.platform.plugins.filter.needs import OWNER, callbacks
 from ansible_collections.freehold.platform.plugins.filter.rotation import Rotation, login_name, with_spares
 
 SECRET = "needs_secret"  # noqa: S105  (the name of a variable)
 AUTHORITY = "/run/secrets/ca.crt"
-# The host's public authorities and the platform's. The unit of a replica writes it.
+# The host's public authorities, the platform's, and those of external servers. The unit of a replica writes it.
 BUNDLE = "/run/ca-bundle.crt"
-TRUST = {"SSL_CERT_FILE": BUNDLE, "REQUESTS_CA_BUNDLE": BUNDLE, "NODE_EXTRA_CA_CERTS": AUTHORITY}
+TRUST = dict.fromkeys(("SSL_CERT_FILE", "REQUESTS_CA_BUNDLE", "NODE_EXTRA_CA_CERTS"), BUNDLE)
 # These also become files in /run/secrets.
-AS_FILES = ("DATABASE_URL", "DATABASE_READ_URL", "AMQP_URL", "AWS_SECRET_ACCESS_KEY", "OIDC_CLIENT_SECRET")
+AS_FILES = (
+    "DATABASE_URL",
+    "DATABASE_READ_URL",
+    "REDIS_URL",
+    "AMQP_URL",
+    "AWS_SECRET_ACCESS_KEY",
+    "OIDC_CLIENT_SECRET",
+    "SMTP_URL",
+    "SMTP_PASSWORD",
+)
 
 
-def _password(secret: object, kind: str, name: str) -> str:
+def needs_password(secret: object, kind: str, name: str) -> str:
+    """Return the password that follows from a secret for one kind and name."""
     if not str(secret or ""):  # everybody could compute the password
         raise ValueError(f"{SECRET} is empty. Set it in inventories/NAME/group_vars/all/vault.yml")
     return hmac.digest(str(secret).encode(), f"{kind}:{name}".encode(), "sha256").hex()[:40]
@@ -34,7 +45,7 @@ def _rotation_of(rotation: Rotation, kind: str, name: str) -> Rotation:
     """Return how a rotation of the secret changes one password."""
     if not (change := rotation.get("secrets", {}).get(SECRET)):
         return {}
-    passwords = {age: _password(change[age], kind, name) for age in ("old", "new")}
+    passwords = {age: needs_password(change[age], kind, name) for age in ("old", "new")}
     return {"step": rotation["step"], "secrets": {name: {"way": "spare", **passwords}}}
 
 
@@ -44,7 +55,8 @@ def needs_users(users: Iterable[Mapping[str, Any]], kind: str, secret: object, r
         one
         for user in users
         for one in with_spares(
-            [{**user, "password": _password(secret, kind, user["name"])}], _rotation_of(rotation, kind, user["name"])
+            [{**user, "password": needs_password(secret, kind, user["name"])}],
+            _rotation_of(rotation, kind, user["name"]),
         )
     ]
 
@@ -52,7 +64,7 @@ def needs_users(users: Iterable[Mapping[str, Any]], kind: str, secret: object, r
 def needs_clients(clients: Iterable[Mapping[str, Any]], secret: object) -> list[dict[str, Any]]:
     """Return clients of `all_needs` like entries of `keycloak_browsers`. Many frameworks send no PKCE by default."""
     return [
-        {**client, "secret": _password(secret, "login", client["name"]), "scopes": ["profile"], "pkce": False}
+        {**client, "secret": needs_password(secret, "login", client["name"]), "scopes": ["profile"], "pkce": False}
         for client in clients
     ]
 
@@ -68,10 +80,12 @@ class Platform:
     url: str
     issuer: str
     bucket_keys: Mapping[str, str]
+    valkey_addresses: list[str]
+    external: object
 
     def login(self, kind: str, name: str) -> str:
         """Return USER:PASSWORD."""
-        password = _password(self.secret, kind, name)
+        password = needs_password(self.secret, kind, name)
         return f"{login_name(name, password, _rotation_of(self.rotation, kind, name))}:{password}"
 
 
@@ -81,6 +95,19 @@ def _postgres(need: Mapping[str, Any], platform: Platform, *, one_off: bool) -> 
         variable: f"postgresql://{login}@postgres.{platform.domain}:{platform.ports[port]}/{need['name']}"
         f"?sslmode=verify-full&sslrootcert={AUTHORITY}"
         for variable, port in (("DATABASE_URL", "postgres_read_write"), ("DATABASE_READ_URL", "postgres_read_only"))
+    }
+
+
+def _valkey(need: Mapping[str, Any], platform: Platform, gateway: str) -> dict[str, str]:
+    password = needs_password(platform.secret, "valkey", need["name"])
+    if not need.get("cluster"):
+        return {"REDIS_URL": f"redis://:{password}@{gateway}:{platform.ports.get('valkey_out')}/0"}
+    port = platform.ports["valkey_cache" if need.get("evict") else "valkey_sessions"]
+    nodes = [f"{address}:{port}" for address in platform.valkey_addresses]
+    return {
+        "REDIS_URL": f"rediss://{need['name']}:{password}@{next(iter(nodes), '')}",
+        "REDIS_NODES": ",".join(nodes),
+        "REDIS_PREFIX": f"{need['name']}:",
     }
 
 
@@ -106,7 +133,7 @@ def _login(need: Mapping[str, Any], platform: Platform, service: Mapping[str, An
     return {
         "OIDC_ISSUER": platform.issuer,
         "OIDC_CLIENT_ID": need["name"],
-        "OIDC_CLIENT_SECRET": _password(platform.secret, "login", need["name"]),
+        "OIDC_CLIENT_SECRET": needs_password(platform.secret, "login", need["name"]),
         "OIDC_REDIRECT_URI": next(iter(callbacks(service, need, platform.url)), ""),
         "OIDC_AUTHORIZATION_URL": f"{public}/auth",
         "OIDC_TOKEN_URL": f"{inner}/token",
@@ -117,9 +144,17 @@ def _login(need: Mapping[str, Any], platform: Platform, service: Mapping[str, An
 
 def _variables(service: Mapping[str, Any], platform: Platform, *, one_off: bool) -> dict[str, dict[str, str]]:
     """Return the variables of each need of a service."""
-    needs, found = service["needs"], {}
+    needs = {kind: need for kind, need in service["needs"].items() if "from" not in need}
+    found = {
+        server.kind: server.variables(
+            as_owner=one_off or bool(service["needs"][server.kind].get("owner")), authorities=BUNDLE
+        )
+        for server in servers(service["needs"], platform.external)
+    }
     if "postgres" in needs:
         found["postgres"] = _postgres(needs["postgres"], platform, one_off=one_off)
+    if "valkey" in needs:
+        found["valkey"] = _valkey(needs["valkey"], platform, service["gateway"])
     if "rabbitmq" in needs:
         found["rabbitmq"] = _rabbitmq(needs["rabbitmq"], platform)
     if "bucket" in needs:
@@ -132,7 +167,8 @@ def _variables(service: Mapping[str, Any], platform: Platform, *, one_off: bool)
 def needs_given(services: Iterable[Mapping[str, Any]], inventory: Mapping[str, Any]) -> dict[str, dict[str, Any]]:
     """Return what the containers of each service with needs get. `inventory` has the fields of `Platform`.
 
-    `replica` and `one_off` each have `variables` and `files`. `names` lead to the gateway. `clashes` has messages.
+    `replica` and `one_off` each have `variables` and `files`. `names` lead to the gateway. `authorities` has more
+    certificates for the `bundle`. `clashes` has messages.
     """
     given = {}
     for service in (one for one in services if one["needs"]):
@@ -141,6 +177,9 @@ def needs_given(services: Iterable[Mapping[str, Any]], inventory: Mapping[str, A
         one: dict[str, Any] = {
             "names": [f"{kind}.{platform.domain}" for kind in ("postgres", "rabbitmq") if kind in service["needs"]],
             "bundle": BUNDLE,
+            "authorities": "".join(
+                f"{server['ca']}\n" for server in servers(service["needs"], platform.external) if server["ca"]
+            ),
             "clashes": [
                 f"`needs.{kind}` of {service['name']} sets {name}, and so does its `{key}`"
                 for kind, variables in _variables(service, platform, one_off=False).items()
@@ -162,4 +201,4 @@ class FilterModule:
 
     def filters(self) -> dict[str, Any]:
         """Return them by name."""
-        return {one.__name__: one for one in (needs_users, needs_clients, needs_given)}
+        return {one.__name__: one for one in (needs_users, needs_password, needs_clients, needs_given)}

@@ -11,7 +11,15 @@ from ansible.module_utils.parsing.convert_bool import boolean
 
 NAME = "[a-z][a-z0-9-]{0,39}"
 DEAD = "-dead"
-EGRESS = {"postgres": "postgres", "rabbitmq": "rabbitmq_proxy", "bucket": "storage", "login": "identity"}
+EGRESS = {
+    "postgres": "postgres",
+    "valkey": "valkey_proxy",
+    "rabbitmq": "rabbitmq_proxy",
+    "bucket": "storage",
+    "login": "identity",
+}
+# With one of these options, a need has no server of its own to configure. It can then have only those next to it.
+ONLY_WITH = {"from": ("owner",), "cluster": ("name", "evict")}
 
 
 @dataclass(frozen=True)
@@ -41,6 +49,7 @@ def _texts(pattern: str) -> Callable[[Any], list[str]]:
 
 
 _NAME = Option(_text(NAME), "at most 40 lowercase letters, digits and hyphens, starting with a letter")
+_FROM = Option(_text(r"[\w.-]{1,100}"), "the name of an entry of `external`")
 _SWITCH = Option(boolean, "true or false")
 OPTIONS = {
     "postgres": {
@@ -48,6 +57,15 @@ OPTIONS = {
         "owner": _SWITCH,
         "connections": Option(lambda value: int(_text("[1-9][0-9]{0,3}")(value)), "a number from 1 to 9999"),
         "extensions": Option(_texts("[a-z][a-z0-9_-]{0,62}"), "a list of names such as [pg_trgm, vector]"),
+        "from": _FROM,
+    },
+    "valkey": {
+        "name": _NAME,
+        "memory_mb": Option(
+            lambda value: int(_text("1[6-9]|[2-9][0-9]|[1-9][0-9]{2,6}")(value)), "a number, 16 or more"
+        ),
+        "evict": _SWITCH,
+        "cluster": _SWITCH,
     },
     "rabbitmq": {
         "name": _NAME,
@@ -60,6 +78,7 @@ OPTIONS = {
         "name": _NAME,
         "public": _SWITCH,
         "quota_mb": Option(lambda value: int(_text("[0-9]{1,12}")(value)), "a number, 0 or more"),
+        "from": _FROM,
     },
     "login": {
         "name": _NAME,
@@ -67,7 +86,27 @@ OPTIONS = {
             _texts(r"(https://[^/*\s]+)?/[^*\s]*"), "a list of paths or of addresses with https://, without wildcards"
         ),
     },
+    "mail": {"from": _FROM},
 }
+
+
+def _options(kind: str, given: Mapping[str, Any], place: str) -> tuple[dict[str, Any], list[str]]:
+    options, problems = {}, []
+    for key, value in given.items():
+        if key not in OPTIONS[kind]:
+            problems.append(f"`needs.{kind}` {place} can have {', '.join(OPTIONS[kind])} (it has {key})")
+        elif value is not None:
+            try:
+                options[key] = OPTIONS[kind][key].read(value)
+            except (TypeError, ValueError):
+                problems.append(f"`needs.{kind}.{key}` {place} must be {OPTIONS[kind][key].right} (it is {value})")
+    problems += [
+        f"`needs.{kind}.{other}` {place} has no effect with `{key}`: remove one of them"
+        for key, allowed in ONLY_WITH.items()
+        for other in options
+        if options.get(key) and other not in (key, *allowed)
+    ]
+    return options, problems
 
 
 def read_needs(service: Mapping[str, Any]) -> tuple[dict[str, dict[str, Any]], list[str]]:
@@ -82,25 +121,22 @@ def read_needs(service: Mapping[str, Any]) -> tuple[dict[str, dict[str, Any]], l
         elif not isinstance(options, Mapping | None):
             problems.append(f"`needs.{kind}` {place} must be a mapping such as {{}} (it is {options})")
         else:
-            needs[kind] = {"name": str(service.get("name"))}
-            for key, value in (options or {}).items():
-                if key not in OPTIONS[kind]:
-                    problems.append(f"`needs.{kind}` {place} can have {', '.join(OPTIONS[kind])} (it has {key})")
-                elif value is not None:
-                    try:
-                        needs[kind][key] = OPTIONS[kind][key].read(value)
-                    except (TypeError, ValueError):
-                        problems.append(
-                            f"`needs.{kind}.{key}` {place} must be {OPTIONS[kind][key].right} (it is {value})"
-                        )
+            valid, wrong = _options(kind, options or {}, place)
+            needs[kind] = {"name": str(service.get("name"))} | ({"from": "mail"} if kind == "mail" else {}) | valid
+            problems += wrong
     return needs, problems
+
+
+def _egress(kind: str, need: Mapping[str, Any]) -> str:
+    return "names" if "from" in need else "valkey" if need.get("cluster") else EGRESS[kind]
 
 
 def with_needs(service: Mapping[str, Any]) -> dict[str, Any]:
     """Return a service whose needs have their names, and whose `egress` leads to them."""
     needs, egress = read_needs(service)[0], service["egress"]
     if isinstance(egress, list):  # otherwise refused later, with a better message
-        egress = [*egress, *(EGRESS[kind] for kind in needs if EGRESS[kind] not in egress)]
+        more = dict.fromkeys(_egress(kind, need) for kind, need in needs.items())
+        egress = [*egress, *(name for name in more if name not in egress)]
     return {**service, "needs": needs, "egress": egress}
 
 

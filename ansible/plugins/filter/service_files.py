@@ -61,6 +61,7 @@ def service_files(
             if given := (needs or {}).get(service["name"]):
                 got = given["replica" if folder == used else "one_off"]
                 values |= {name: got["variables"][name] for name in got["files"]}
+                values |= {"external.crt": given["authorities"]} if given["authorities"] else {}
                 lines = "".join(f"{name}={value}\n" for name, value in sorted(got["variables"].items()))
                 files.append({"content": lines, "dest": environment, "mode": "0600", "secret": True})
             variables = {

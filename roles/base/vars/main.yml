@@ -7,7 +7,7 @@ __base_oldest_ansible: "2.19"
 __base_groups: >-
   {{ ['edge', 'app', 'etcd', 'postgres']
      + ['valkey', 'rabbitmq'] | select('in', topology_services | map(attribute='egress') | flatten
-                                             | map('replace', 'rabbitmq_proxy', 'rabbitmq')) | list
+                                             | map('regex_replace', '_proxy$', '')) | list
      + ['registry', 'identity', 'prometheus', 'alertmanager'] }}
 __base_missing_groups: >-
   {{ __base_groups | reject('in', groups | dict2items | selectattr('value') | map(attribute='key')) }}
@@ -28,7 +28,8 @@ __base_rules:
   - that: topology_needs.problems | length == 0
     msg: "services: {{ topology_needs.problems | join('. ') }}."
   - that: needs_secret | default('') | string | length > 0
-      or not (topology_needs.databases or topology_needs.vhosts or topology_needs.clients)
+      or not (topology_needs.databases or topology_needs.vhosts or topology_needs.clients
+              or topology_needs.used_by.valkey)
     msg: >-
       needs_secret is empty, and the passwords for `needs` of services are derived from it. In the lab `make up`
       generates it; elsewhere set it in inventories/NAME/group_vars/all/vault.yml.

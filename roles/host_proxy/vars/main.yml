@@ -96,6 +96,8 @@ __host_proxy_rules:
       (docs/how-to/buckets.md).
   - that: "'amqps_out' in topology_ports or __host_proxy_amqp_gateways | length == 0"
     msg: "topology_ports must have `amqps_out: 15471` for services that need RabbitMQ."
+  - that: "'valkey_out' in topology_ports or topology_own_valkeys | length == 0"
+    msg: "topology_ports must have `valkey_out: 15479` for services that need Valkey."
   - that: groups['postgres'] | default([]) | length > 0
     msg: >-
       The group postgres is empty or missing. The host proxy of {{ inventory_hostname }} connects services to its hosts.

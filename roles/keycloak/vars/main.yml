@@ -126,12 +126,13 @@ __keycloak_client_secrets: >-
      | zip((keycloak_machines + __keycloak_browsers) | map(attribute='secret'))) }}
 __keycloak_client_names: "{{ (keycloak_machines + __keycloak_browsers) | map(attribute='name') | list }}"
 
-__keycloak_clashes: >-
-  {{ topology_needs | freehold.platform.needs_clashes('login', {
-       'keycloak_machines': keycloak_machines | map(attribute='name'),
-       'keycloak_browsers': keycloak_browsers | map(attribute='name'),
-       'the platform': ['account', 'account-console', 'admin-cli', 'broker', 'grafana', 'realm-management',
-                        'security-admin-console', 'victorialogs']}) }}
+# Names that no need can have.
+__keycloak_taken:
+  keycloak_machines: "{{ keycloak_machines | map(attribute='name') }}"
+  keycloak_browsers: "{{ keycloak_browsers | map(attribute='name') }}"
+  the platform: [account, account-console, admin-cli, broker, grafana, realm-management, security-admin-console,
+                 victorialogs]
+__keycloak_clashes: "{{ topology_needs | freehold.platform.needs_clashes('login', __keycloak_taken) }}"
 __keycloak_rules:
   - that: __keycloak_clashes | length == 0
     msg: "services: {{ __keycloak_clashes | join('. ') }}. Give the need another `name`."

@@ -179,10 +179,12 @@ __patroni_named: >-
      + (patroni_databases | map(attribute='users', default=[]) | flatten) }}
 __patroni_local_names: [postgres, replicator, rewind, prometheus]
 __patroni_own_names: [postgres, replicator, rewind, pgbouncer, prometheus]
-__patroni_clashes: >-
-  {{ topology_needs | freehold.platform.needs_clashes('postgres', {
-       'patroni_databases': patroni_databases | map(attribute='name'), 'patroni_users': __patroni_names,
-       'PostgreSQL': __patroni_own_names + ['template0', 'template1', 'public', 'none']}) }}
+# Names that no need can have.
+__patroni_taken:
+  patroni_databases: "{{ patroni_databases | map(attribute='name') }}"
+  patroni_users: "{{ __patroni_names }}"
+  PostgreSQL: "{{ __patroni_own_names + ['template0', 'template1', 'public', 'none'] }}"
+__patroni_clashes: "{{ topology_needs | freehold.platform.needs_clashes('postgres', __patroni_taken) }}"
 # A full pool of PgBouncer for each other database, and connections of Patroni, backups and monitoring.
 __patroni_connections: >-
   {{ topology_needs.databases | sum(attribute='connections')

@@ -171,6 +171,14 @@ __prometheus_valkey_instances: >-
   {%- endfor -%}
   {%- endfor -%}
   {%- endfor -%}
+  {%- for own, host in topology_own_valkeys | product(topology_valkey_hosts) -%}
+  {%- for kind, port in [('cache' if own.evict else 'store', own.port), ('sentinel', own.sentinel_port)] -%}
+  {%- set _ = found.append({'targets': [topology_addresses[host] ~ ':' ~ topology_ports.valkey_exporter],
+      'labels': {'__param_target': 'rediss://' ~ topology_addresses[host] ~ ':' ~ port,
+                 'instance': host, 'zone': topology_zones[host], 'cluster': kind ~ '-' ~ own.name,
+                 'port': port | string}}) -%}
+  {%- endfor -%}
+  {%- endfor -%}
   {{ found }}
 
 __prometheus_scaling_interval: 2s

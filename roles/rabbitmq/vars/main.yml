@@ -163,9 +163,12 @@ __rabbitmq_user_names: "{{ ['admin', 'monitor', 'guest'] + rabbitmq_users | map(
 __rabbitmq_named_vhosts: >-
   {{ (rabbitmq_exchanges + rabbitmq_queues + rabbitmq_bindings + rabbitmq_policies
       + rabbitmq_users | map(attribute='permissions') | flatten) | map(attribute='vhost') | unique | list }}
-__rabbitmq_clashes: >-
-  {{ topology_needs | freehold.platform.needs_clashes('rabbitmq', {'rabbitmq_vhosts': rabbitmq_vhosts,
-       'rabbitmq_users': rabbitmq_users | map(attribute='name'), 'RabbitMQ': ['admin', 'monitor', 'guest']}) }}
+# Names that no need can have.
+__rabbitmq_taken:
+  rabbitmq_vhosts: "{{ rabbitmq_vhosts }}"
+  rabbitmq_users: "{{ rabbitmq_users | map(attribute='name') }}"
+  RabbitMQ: [admin, monitor, guest]
+__rabbitmq_clashes: "{{ topology_needs | freehold.platform.needs_clashes('rabbitmq', __rabbitmq_taken) }}"
 __rabbitmq_rules:
   - that: __rabbitmq_clashes | length == 0
     msg: "services: {{ __rabbitmq_clashes | join('. ') }}. Give the need another `name`."

@@ -58,6 +58,8 @@ __service_needs_from:
   url: "{{ topology_url }}"
   issuer: "{{ topology_issuer }}"
   bucket_keys: "{{ topology_bucket_keys }}"
+  valkey_addresses: "{{ topology_valkey_hosts | map('extract', topology_addresses) }}"
+  external: "{{ external }}"
 # Only site.yml removes files, after it has stopped the containers that use them.
 __service_purge: []
 __service_absent: []

@@ -67,6 +67,9 @@ topology_ports:
   pgbouncer: 6432
   valkey_sessions: 7000
   valkey_cache: 7100
+  valkey_own: 17200
+  valkey_sentinel: 17400
+  valkey_out: 15479
   amqps: 5671
   amqps_out: 15471
   rabbitmq_management: 15671
@@ -143,6 +146,8 @@ topology_access:
   - {from: [data, shard], to: valkey, ports: [7000, 7001, 7100, 7101, 17000, 17001, 17100, 17101],
      why: replication and cluster bus}
   - {from: [app], to: valkey, ports: [7000, 7001, 7100, 7101], why: sessions and cache}
+  - {from: [app, data, shard], to: valkey, ports: [17201-17400], why: Valkeys of single services}
+  - {from: [data, shard], to: valkey, ports: [17401-17600], why: their Sentinels}
   - {from: [data, broker], to: rabbitmq, ports: [4369, 6000-6100, 15671, 25672, 35672-35682],
      why: RabbitMQ's cluster and its command line}
   - {from: [app], to: rabbitmq, ports: [5671], why: publishers and workers}
@@ -173,6 +178,7 @@ topology_endpoints:
   storage: {gateway: true, ports: [15490]}
   traces: {gateway: true, ports: [15418]}
   valkey: {tiers: [data, shard], ports: [7000, 7001, 7100, 7101]}
+  valkey_proxy: {gateway: true, ports: [15479]}
 
 # Name servers for containers, by default those of the host. If that is one on loopback, set the name servers behind it.
 topology_resolvers: "{{ (ansible_facts['dns'] | default({})).nameservers | default([]) }}"
@@ -284,8 +290,15 @@ topology_services: >-
      | map('freehold.platform.with_defaults') | map('freehold.platform.with_needs')
      | map('freehold.platform.with_other_keys', [orders_field_keys_other | default(''),
            orders_hmac_key_previous | default(''), orders_oidc_client_secret_other | default('')]) }}
-# The databases, queues, buckets and clients that their `needs` ask for, without passwords.
-topology_needs: "{{ services | freehold.platform.all_needs(topology_url) }}"
+# Servers outside the platform that services use, by a name of your choice (docs/reference/external.md).
+external: {}
+# The databases, queues, buckets and clients that `needs` ask for, without passwords.
+topology_needs: "{{ services | freehold.platform.all_needs(topology_url, external) }}"
+# The Valkeys that services have for themselves, and the hosts that each have a copy of all of them.
+topology_own_valkeys: "{{ topology_needs | freehold.platform.own_valkeys(topology_ports) }}"
+topology_valkey_hosts: >-
+  {{ groups['valkey'] | default([]) | difference(groups['shard'] | default([])) | sort
+     or groups['valkey'] | default([]) | difference(groups['fleet_added'] | default([])) | sort }}
 # Minimum number of replicas of each part of the sample shop, from 2 to 4: one on each app host.
 topology_orders_replicas: >-
   {{ ([2, groups['app'] | default([]) | difference(groups['fleet_added'] | default([])) | length, 4]

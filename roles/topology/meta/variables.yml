@@ -137,6 +137,9 @@ argument_specs:
           pgbouncer: 6432
           valkey_sessions: 7000
           valkey_cache: 7100
+          valkey_own: 17200
+          valkey_sentinel: 17400
+          valkey_out: 15479
           amqps: 5671
           amqps_out: 15471
           rabbitmq_management: 15671
@@ -313,6 +316,8 @@ argument_specs:
               - 7100
               - 7101
             why: sessions and cache
+          - {from: [app, data, shard], to: valkey, ports: [17201-17400], why: Valkeys of single services}
+          - {from: [data, shard], to: valkey, ports: [17401-17600], why: their Sentinels}
           - from:
               - data
               - broker
@@ -466,6 +471,7 @@ argument_specs:
               - 7001
               - 7100
               - 7101
+          valkey_proxy: {gateway: true, ports: [15479]}
       topology_resolvers:
         description: >-
           Name servers for containers, by default those of the host. If that is one on loopback, set the name servers
@@ -798,10 +804,29 @@ argument_specs:
              | map('freehold.platform.with_defaults') | map('freehold.platform.with_needs')
              | map('freehold.platform.with_other_keys', [orders_field_keys_other | default(''),
                    orders_hmac_key_previous | default(''), orders_oidc_client_secret_other | default('')]) }}
+      external:
+        description: >-
+          Servers outside the platform that services use, such as a mail relay, RDS or S3, by a name of your choice
+          (docs/reference/external.md).
+        type: raw
+        default: {}
       topology_needs:
         description: The databases, queues, buckets and clients that services need, for roles to read.
         type: dict
-        default: "{{ services | freehold.platform.all_needs(topology_url) }}"
+        default: "{{ services | freehold.platform.all_needs(topology_url, external) }}"
+      topology_own_valkeys:
+        description: The Valkeys that services have for themselves, with their ports, for roles to read.
+        type: list
+        elements: dict
+        default: "{{ topology_needs | freehold.platform.own_valkeys(topology_ports) }}"
+      topology_valkey_hosts:
+        description: >-
+          Hosts that each have a copy of these Valkeys. The default is the group C(valkey) without the tier C(shard).
+        type: list
+        elements: str
+        default: >-
+          {{ groups['valkey'] | default([]) | difference(groups['shard'] | default([])) | sort
+             or groups['valkey'] | default([]) | difference(groups['fleet_added'] | default([])) | sort }}
       topology_orders_replicas:
         description: >-
           Minimum number of replicas of each part of the sample shop. The default is one on each app host, from 2 to 4
@@ -1033,6 +1058,28 @@ argument_specs:
                     description: Extensions of PostgreSQL to create in the database.
                     type: list
                     elements: str
+                  from:
+                    description: Name of an entry of C(external). The service then uses that database.
+                    type: str
+              valkey:
+                description: A Valkey of its own, with replicas and failover.
+                type: dict
+                options:
+                  name:
+                    description: Name of the Valkey, by default that of the service. Services can share it.
+                    type: str
+                  memory_mb:
+                    description: Memory in MiB for its data, on each data host.
+                    type: int
+                    default: 64
+                  evict:
+                    description: Whether it deletes the least used keys when it is full, instead of refusing writes.
+                    type: bool
+                    default: false
+                  cluster:
+                    description: Whether the service gets a user in the shared clusters instead.
+                    type: bool
+                    default: false
               rabbitmq:
                 description: A virtual host and its user.
                 type: dict
@@ -1059,6 +1106,9 @@ argument_specs:
                     description: Maximum size of all its objects, in MiB. With 0, only the disk limits it.
                     type: int
                     default: 0
+                  from:
+                    description: Name of an entry of C(external). The service then uses that bucket.
+                    type: str
               login:
                 description: A client at Keycloak, for users with a browser.
                 type: dict
@@ -1072,6 +1122,14 @@ argument_specs:
                       below the first route.
                     type: list
                     elements: str
+              mail:
+                description: Access to a mail relay.
+                type: dict
+                options:
+                  from:
+                    description: Name of an entry of C(external). The service then uses that relay.
+                    type: str
+                    default: mail
           command:
             description: Command instead of the image's own.
             type: list

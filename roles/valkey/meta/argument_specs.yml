@@ -1,7 +1,7 @@
 ---
 argument_specs:
   main:
-    short_description: Two Valkey clusters, one for sessions and one as a cache
+    short_description: Two Valkey clusters, one for sessions and one as a cache, and the Valkeys of services
     options:
       valkey_sessions_memory_mb:
         description: >-
@@ -71,3 +71,8 @@ argument_specs:
         type: str
         default: ""
         no_log: true
+      needs_secret:
+        description: The passwords for the C(needs) of all services are derived from it (docs/reference/needs.md).
+        type: str
+        no_log: true
+        default: ""

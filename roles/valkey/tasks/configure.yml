@@ -12,8 +12,9 @@
 
 - name: Configure Valkey
   freehold.platform.config_files:
-    directories: "{{ __valkey_directories }}"
-    files: "{{ __valkey_files + __valkey_instance_files }}"
+    directories: "{{ __valkey_directories + __valkey_own_directories }}"
+    files: "{{ __valkey_files + __valkey_instance_files + __valkey_own_files }}"
+    purge: ["{{ __valkey_own_settings }}"]
   register: __valkey_written
   notify: Apply the settings of Valkey
 

@@ -18,6 +18,17 @@
     timeout: "{{ valkey_form_seconds }}"
   run_once: true
 
+# This also stops those that no service needs any more.
+- name: Start the Valkeys of services
+  ansible.builtin.import_tasks: own.yml
+  vars: {__valkey_state: started}
+
+- name: Give each of them a primary
+  ansible.builtin.import_tasks: own.yml
+  vars: {__valkey_state: formed}
+  run_once: true
+  when: topology_own_valkeys | length > 0
+
 # With --check, a new host has no service to start yet.
 - name: Start and enable the Valkey exporter
   ansible.builtin.systemd_service:

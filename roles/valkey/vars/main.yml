@@ -30,7 +30,7 @@ __valkey_instances:
   - {cluster: cache, name: cache-1, port: "{{ __valkey_ports.cache[0] }}"}
   - {cluster: cache, name: cache-2, port: "{{ __valkey_ports.cache[1] }}"}
 
-__valkey_settings_common:
+__valkey_settings_tls:
   bind: "{{ __valkey_address }}"
   protected-mode: "no"
   port: "0"
@@ -40,6 +40,8 @@ __valkey_settings_common:
   tls-auth-clients: optional
   tls-protocols: TLSv1.2 TLSv1.3
   tls-replication: "yes"
+__valkey_settings_common: "{{ __valkey_settings_tls | combine(__valkey_settings_cluster) }}"
+__valkey_settings_cluster:
   tls-cluster: "yes"
   aclfile: /etc/valkey/users.acl
   primaryuser: node
@@ -151,6 +153,66 @@ __valkey_formation: >-
   {%- endfor -%}
   {{ clusters }}
 
+# The Valkeys that services have for themselves. Each has a server and a Sentinel on this host.
+__valkey_own: "{{ topology_own_valkeys if inventory_hostname in topology_valkey_hosts else [] }}"
+__valkey_own_addresses: "{{ topology_valkey_hosts | map('extract', topology_addresses) }}"
+__valkey_own_settings: /etc/valkey/own
+__valkey_own_data: /var/lib/valkey/own
+__valkey_start_command: /usr/local/lib/freehold/valkey-start-own
+__valkey_own_watch: {auth-user: replica, down-after-milliseconds: 4000, failover-timeout: 10000, parallel-syncs: 9}
+# Sentinels talk to each other in a channel of the server. A service that could publish there could redirect them.
+__valkey_own_rights: >-
+  ~* &* +@all -@admin -migrate -publish +client|list (+publish &[^_]* &_[^_]* &__[^s]*)
+# Commands of the user `replica`, for the other servers and for Sentinel.
+__valkey_replica_commands: >-
+  +psync +replconf +ping +info +role +subscribe +publish +multi +exec +slaveof +replicaof +config|rewrite
+  +client|setname +client|kill +script|kill
+__valkey_own_runtime: >-
+  {%- set found = [] -%}
+  {%- for own in __valkey_own -%}
+  {%- set _ = found.append(own | combine({'unit': 'valkey-own@' ~ own.name ~ '.server', 'address': __valkey_address,
+      'settings': __valkey_settings_tls | combine({
+        'aclfile': __valkey_own_settings ~ '/' ~ own.name ~ '.server.acl',
+        'primaryuser': 'replica',
+        'primaryauth': valkey_node_password | freehold.platform.needs_password('replica', own.name),
+        'replica-announce-ip': __valkey_address,
+        'min-replicas-to-write': (topology_valkey_hosts | length // 2) | string,
+        'min-replicas-max-lag': '5',
+        'repl-diskless-sync-delay': '0',
+        'tcp-keepalive': '60',
+        'maxmemory': (own.memory_mb * 1048576) | string,
+        'maxmemory-policy': 'allkeys-lfu' if own.evict else 'noeviction',
+        'maxmemory-clients': '50%',
+        'appendonly': 'yes',
+        'save': ''})})) -%}
+  {%- endfor -%}
+  {{ found }}
+__valkey_own_files: >-
+  {%- set files = [] -%}
+  {%- for own, part in __valkey_own_runtime | product(['server', 'sentinel']) -%}
+  {%- for end, template in {'conf': 'own-' ~ part ~ '.conf.j2', 'acl': 'own.acl.j2'}.items() -%}
+  {%- set _ = files.append({'src': template, 'dest': [__valkey_own_settings ~ '/' ~ own.name, part, end] | join('.'),
+      'group': 'valkey', 'mode': '0640', 'secret': true, 'vars': {'own': own, 'part': part}}) -%}
+  {%- endfor -%}
+  {%- endfor -%}
+  {{ files + ([{'copy': 'start-own', 'dest': __valkey_start_command, 'mode': '0755'},
+               {'src': 'own.service.j2', 'dest': '/etc/systemd/system/valkey-own@.service'}] if files else []) }}
+__valkey_own_directories: >-
+  {{ (([__valkey_own_data] if __valkey_own else [])
+      + __valkey_own | map(attribute='name') | map('regex_replace', '^', __valkey_own_data ~ '/'))
+     | map('community.general.dict_kv', 'path')
+     | map('combine', {'owner': 'valkey', 'group': 'valkey', 'mode': '0750'}) }}
+__valkey_own_mb: "{{ __valkey_own | sum(attribute='memory_mb') + __valkey_own | length * __valkey_overhead_mb }}"
+__valkey_own_ports: >-
+  {%- set wanted = [] -%}
+  {%- for name in ['valkey_own', 'valkey_sentinel'] if name in topology_ports -%}
+  {%- set _ = wanted.append((topology_ports[name] | int + 1) ~ '-' ~ (topology_ports[name] | int + 200)) -%}
+  {%- endfor -%}
+  {{ wanted }}
+__valkey_clashes: >-
+  {{ topology_needs | freehold.platform.needs_clashes('valkey', {
+       'valkey_users': valkey_users | map(attribute='name'), 'the platform': __valkey_user_names[:4]}) }}
+
 __valkey_empty_passwords: >-
   {{ {'valkey_admin_password': valkey_admin_password, 'valkey_node_password': valkey_node_password,
       'valkey_monitor_password': valkey_monitor_password}
@@ -197,3 +259,19 @@ __valkey_rules:
     msg: >-
       valkey_users: {{ valkey_users | rejectattr('key_patterns') | map(attribute='name') | join(', ') }} has no
       key_patterns. Add a pattern such as orders:*.
+  - that: __valkey_clashes | length == 0
+    msg: "services: {{ __valkey_clashes | join('. ') }}. Set another `name` in the need."
+  - that: not __valkey_own or __valkey_wanted_mb | int + __valkey_own_mb | int <= __valkey_host_memory_mb | int // 2
+    msg: >-
+      services: the Valkeys of `needs` can take {{ __valkey_own_mb }} MB on {{ inventory_hostname }}, and the shared
+      clusters {{ __valkey_wanted_mb }} MB. That is more than half of its {{ __valkey_host_memory_mb }} MB. Lower
+      `needs.valkey.memory_mb`, or raise memory_mb of the host.
+  - that: not topology_own_valkeys or topology_valkey_hosts | length != 2
+    msg: >-
+      topology_valkey_hosts must have at least 3 hosts for services that need Valkey (it has
+      {{ topology_valkey_hosts | join(', ') }}). Only a majority of them can replace a dead primary.
+  - that: not __valkey_own
+      or __valkey_own_ports | intersect(topology_access | map(attribute='ports') | flatten) | length == 2
+    msg: >-
+      For services that need Valkey, topology_ports must have valkey_own and valkey_sentinel, and topology_access must
+      open the 200 ports after each. Copy both from roles/topology/defaults/main.yml.

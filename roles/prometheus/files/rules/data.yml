@@ -206,7 +206,7 @@ groups:
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-valkey?var-host={{ $labels.instance }}"
           runbook: docs/runbooks/ValkeyDown.md
       - alert: ValkeyMemoryFull
-        expr: redis_memory_used_bytes{cluster="sessions"} / redis_memory_max_bytes > 0.8
+        expr: redis_memory_used_bytes{cluster=~"sessions|store-.+"} / redis_memory_max_bytes > 0.8
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -215,6 +215,17 @@ groups:
             {{ $value | humanizePercentage }} of its memory.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-valkey?var-host={{ $labels.instance }}"
           runbook: docs/runbooks/ValkeyMemoryFull.md
+      # With several hosts, a primary without a replica refuses writes.
+      - alert: ValkeyNoPrimary
+        expr: >-
+          count by (cluster) (up{job="valkey", cluster=~"(store|cache)-.+"}) > 1
+          unless on (cluster) (redis_connected_slaves > 0 and on (cluster, instance) redis_instance_info{role="master"})
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "None of the {{ $value }} servers of the Valkey {{ $labels.cluster }} is a primary with a replica."
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-valkey"
+          runbook: docs/runbooks/ValkeyNoPrimary.md
       - alert: ValkeySlotsUncovered
         expr: max by (cluster) (redis_cluster_slots_ok) < 16384
         for: 15s
