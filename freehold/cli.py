@@ -249,14 +249,32 @@ def _clean(inventory: str) -> None:
     removal.remove_caches()
 
 
-@freehold.command("status", panel=OPERATE, params=[JSON, INVENTORY])
-def _status(inventory: str, as_json: bool) -> int:
+@freehold.command(
+    "status",
+    panel=OPERATE,
+    params=[
+        Argument(
+            ["service"],
+            envvar="SERVICE",
+            type=SERVICE_NAME,
+            default="",
+            example="shop",
+            is_usual=False,
+            help="Show only this service: its image, its replicas and what it needs.",
+        ),
+        JSON,
+        INVENTORY,
+    ],
+)
+def _status(inventory: str, service: str, as_json: bool) -> int:
     """Show hosts, versions, leaders, alerts and waiting updates.
 
     The exit status is 1 if something is wrong, and 3 if no host answers.
     """
-    from freehold import status
+    from freehold import service_status, status
 
+    if service:
+        return service_status.show(inventory, service, as_json=as_json)
     return status.show(inventory, as_json=as_json)
 
 
@@ -453,6 +471,29 @@ def _import(inventory: str, service: str, file: str) -> None:
     from freehold import databases
 
     databases.load(inventory, service, Path(file))
+
+
+@freehold.command(
+    "remove",
+    panel=OPERATE,
+    params=[
+        Argument(
+            ["service"],
+            envvar="SERVICE",
+            type=Text("service", "[a-z][a-z0-9-]{0,39}", "be the name of a service, such as shop"),
+            example="shop",
+            help="Service that you have removed from the inventory.",
+        ),
+        Option(["--delete-data"], envvar="DELETE_DATA", is_flag=True, help="Also delete its data, after asking."),
+        backup_commands.CONFIRM,
+        INVENTORY,
+    ],
+)
+def _remove(inventory: str, service: str, delete_data: bool, confirm: str) -> None:
+    """Stop a service that is no longer in the inventory. Its data stays, unless you ask to delete it."""
+    from freehold import service_removal
+
+    service_removal.remove(inventory, service, delete_data=delete_data, confirm=confirm)
 
 
 @freehold.command(

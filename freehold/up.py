@@ -221,13 +221,15 @@ def prepare(inventory: str) -> None:
     _prepare(Run(inventory, time.time()))
 
 
-def play(inventory: str, *names: str, variables: Mapping[str, object] | None = None) -> None:
-    """Run playbooks one after the other, each as a phase, with variables from the user if given."""
+def play(inventory: str, *names: str, variables: Mapping[str, object] | None = None) -> dict[str, playbooks.HostRecap]:
+    """Run playbooks one after the other, each as a phase, and return the recap of the last one."""
+    recap = {}
     logs = (Lab(lab_name()).state if inventory == LAB_INVENTORY else paths.project() / ".state" / inventory) / "log"
     for name in names:
         with phase(name) as current:
             more = ("-e", json.dumps(variables)) if variables else ()
-            playbooks.run(name, inventory, current, logs / f"{name}.log", *more)
+            recap = playbooks.run(name, inventory, current, logs / f"{name}.log", *more)
+    return recap
 
 
 def up(inventory: str, *, recover: bool = False) -> None:
@@ -295,8 +297,7 @@ def order_command(inventory: str, authority: Path) -> str:
 def _unused(inventory: str) -> list[str]:
     """Return the optional stores that the inventory has, and that no service may connect to."""
     found = next(iter(playbooks.variables(inventory, "app", "topology_services", "groups").values()))
-    used = {name for service in found["topology_services"] for name in service["egress"]}
-    used |= {"rabbitmq"} if "rabbitmq_proxy" in used else set()
+    used = {name.removesuffix("_proxy") for service in found["topology_services"] for name in service["egress"]}
     return [store for store in ("valkey", "rabbitmq") if found["groups"].get(store) and store not in used]
 
 

@@ -6,30 +6,33 @@ import base64
 import html
 import json
 import re
-import threading
 import time
 import uuid
 from collections.abc import Iterator
-from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
-from dataclasses import dataclass
 from pathlib import Path
 
 import httpx
 import pytest
 
-from freehold import app_image, paths
+from freehold import app_image, up
 from tests.support import buckets, deploys, health, images, people, watch
 from tests.support.commands import freehold
+from tests.support.needs import (
+    PAUSE_SECONDS,
+    VIP_SECONDS,
+    WRITABLE_SECONDS,
+    asked,
+    converge,
+    eventually,
+    inside,
+    variables_file,
+)
 from tests.support.site import HostError, Site
 
 pytestmark = pytest.mark.slow("fifteen minutes", "needs")
 
 SOURCE = Path(__file__).with_name("notes")
 NAME, ADMIN = "my-notes", "notes-admin"
-# Goals after a power cut: for writes, and for the virtual IP, which requests in flight do not survive.
-WRITABLE_SECONDS, VIP_SECONDS = 25, 1.5
-PAUSE_SECONDS = 0.2
 STARTED = f"systemctl show --property=InvocationID --value svc-{NAME}@1"
 
 
@@ -77,19 +80,6 @@ def entries(site: Site, folder: Path) -> list[dict[str, object]]:
     ]
 
 
-def converge() -> set[str]:
-    """Run site.yml, and return the hosts that it changed."""
-    recap, _, printed = deploys.converge()
-    assert recap, deploys.complaint(printed)
-    assert not any(seen.failed or seen.unreachable for seen in recap.values()), deploys.complaint(printed)
-    return {host for host, seen in recap.items() if seen.changed}
-
-
-def variables_file(site: Site) -> Path:
-    """Return the file of the inventory that has the entries."""
-    return paths.inventory(site.inventory) / "group_vars/all/test-needs.yml"
-
-
 @pytest.fixture(scope="module")
 def notes(site: Site, tmp_path_factory: pytest.TempPathFactory) -> Iterator[httpx.Client]:
     """Add the entries to the inventory, converge, and return a browser."""
@@ -104,22 +94,11 @@ def notes(site: Site, tmp_path_factory: pytest.TempPathFactory) -> Iterator[http
         variables_file(site).unlink(missing_ok=True)
 
 
-def inside(site: Site, service: str, program: str) -> str:
-    """Return what a Python program prints in a replica."""
-    command = f"sudo podman exec --interactive {service}-1 python3 -"
-    return site.ask(site.groups["app"][0], command, f"import os\n{program}").strip()
-
-
 def sql(site: Site, service: str, *statements: str, database: str = NAME) -> str:
     """Return the first value of the last statement, run in one session with a replica's DATABASE_URL."""
     connect = f"psycopg.connect(os.environ['DATABASE_URL'], dbname={database!r}, autocommit=True)"
     run = f"print([c.execute(one) for one in {statements!r}][-1].fetchone()[0])"
     return inside(site, service, f"import psycopg\nc = {connect}\n{run}")
-
-
-def eventually(notes: httpx.Client, path: str, text: str) -> None:
-    """Wait until a page has this text."""
-    watch.wait_for(lambda: [] if (found := notes.get(path).text) == text else [found], pause=PAUSE_SECONDS)
 
 
 def test_the_owner_migrates_and_the_replicas_only_read_and_write(site: Site, notes: httpx.Client) -> None:
@@ -197,6 +176,15 @@ def test_containers_trust_the_platform_and_the_public_authorities(site: Site) ->
     assert bundle.count("BEGIN CERTIFICATE") > 100
 
 
+def test_status_shows_the_replicas_and_the_needs(site: Site, notes: httpx.Client) -> None:
+    notes.post("/notes/messages/mails", content="waits").raise_for_status()
+    watch.wait_for(lambda: [] if "mails 1," in (shown := freehold("status", NAME)) else [shown])
+    eventually(notes, "/notes/messages/mails", "waits")
+    found = json.loads(freehold("status", NAME, "--json"))
+    assert found["replicas"] == {host: {"1": "running"} for host in site.groups["app"]}
+    assert found["needs"]["postgres"].startswith(f"database {NAME} on {site.primary()}, ")
+
+
 @pytest.mark.usefixtures("notes")
 def test_a_second_run_changes_nothing() -> None:
     assert converge() == set()
@@ -229,44 +217,6 @@ def test_a_dump_of_pg_dump_is_imported_unless_it_is_cut_off(site: Site, tmp_path
     dump.write_bytes(whole)
     freehold("import", NAME, str(dump))
     assert sql(site, NAME, f"SELECT count(*) FROM {table}") == "20000"  # noqa: S608
-
-
-@dataclass(frozen=True)
-class Answer:
-    """When a request was sent and answered, and whether it worked."""
-
-    sent: float
-    ended: float
-    is_right: bool
-
-
-@contextmanager
-def asked(site: Site, method: str, path: str, wanted: str) -> Iterator[list[Answer]]:
-    """Send a request five times a second, each over a new connection. `{}` in the path becomes a new key."""
-    answers: list[Answer] = []
-    stop = threading.Event()
-
-    def ask() -> None:
-        sent = time.monotonic()
-        try:
-            with people.browser(site) as client:
-                answer = client.request(method, path.format(uuid.uuid4().hex))
-            is_right = answer.is_success and answer.text == wanted
-        except httpx.TransportError:
-            is_right = False
-        answers.append(Answer(sent, time.monotonic(), is_right))
-
-    def repeat() -> None:
-        while not stop.wait(PAUSE_SECONDS):
-            pool.submit(ask)
-
-    with ThreadPoolExecutor(200) as pool:
-        repeating = pool.submit(repeat)
-        try:
-            yield answers
-        finally:
-            stop.set()
-            repeating.result()
 
 
 @pytest.mark.parametrize("role", ["primary", "standby"])
@@ -322,12 +272,14 @@ def test_a_running_service_that_gets_a_database_is_migrated(site: Site, notes: h
     converge()
 
 
-def test_data_stays_when_the_entries_are_removed(site: Site, notes: httpx.Client) -> None:
+def test_data_stays_until_its_deletion_is_confirmed(site: Site, notes: httpx.Client) -> None:
     key = uuid.uuid4().hex
-    for page in (f"rows/{key}", f"objects/{key}", "messages/mails"):
+    for page in (f"rows/{key}", f"objects/é %25{key}", "messages/mails"):
         notes.post(f"/notes/{page}", content=key).raise_for_status()
+    with pytest.raises(AssertionError, match=f"First remove {NAME}"):
+        freehold("remove", NAME)
     variables_file(site).unlink()
-    converge()
+    assert f"remove {NAME} --delete-data" in freehold("remove", NAME, seconds=900)
     assert site.ask_all(site.groups["app"], "ls /etc/freehold/services") == dict.fromkeys(
         site.groups["app"], "orders-api\norders-worker\n"
     )
@@ -335,3 +287,15 @@ def test_data_stays_when_the_entries_are_removed(site: Site, notes: httpx.Client
     assert [key] in site.sql("SELECT session_data FROM django_session", NAME)
     assert "mails\t1" in site.ask(host, f"sudo rabbitmqctl list_queues --vhost {NAME}")
     assert site.ask(host, f"sudo grep -rl --include='*.data' {key} /var/lib/swift")
+    delete, confirm = ("remove", NAME, "--delete-data"), f"--confirm={Path(site.inventory).name}"
+    with pytest.raises(AssertionError, match="must be the name of the environment"):
+        freehold(*delete)
+    assert "is deleted" in freehold(*delete, confirm, seconds=900)
+    assert [NAME] not in site.sql("SELECT datname FROM pg_database UNION SELECT rolname FROM pg_roles", "postgres")
+    assert NAME not in site.ask(host, "sudo rabbitmqctl list_vhosts; sudo rabbitmqctl list_users")
+    assert [NAME] not in site.sql("SELECT client_id FROM client", "keycloak")
+    assert not site.ask(host, f"sudo grep -rlx --include='*.data' {key} /var/lib/swift || test $? = 1")
+    # What the inventory lists is not the data of a need.
+    for name in (NAME, "orders", "pictures", "keycloak"):
+        recap = up.play(site.inventory, "remove", variables={"service": name, "confirm": Path(site.inventory).name})
+        assert not any(seen.changed for seen in recap.values()), name

@@ -36,6 +36,7 @@ CHANGING = {
     "aws_destroy.yml",
     "backup.yml",
     "deploy.yml",
+    "remove.yml",
     "replace_ca.yml",
     "restore.yml",
     "scale.yml",

@@ -20,8 +20,8 @@ module: keycloak_realm
 short_description: Create or change a realm of Keycloak
 description:
   - Waits until Keycloak is ready, compares the realm with the options, and writes the differences. Settings that the
-    options do not name stay as they are. It deletes nothing, but it removes roles and scopes from a client that should
-    not have them.
+    options do not name stay as they are. It deletes only C(absent_clients), but it removes roles and scopes from a
+    client that should not have them.
   - A second run changes nothing. In check mode, it writes nothing.
 options:
   url: {description: Address of Keycloak with its path., type: str, required: true}
@@ -33,19 +33,24 @@ options:
     description: Roles of the realm, each with C(name) and C(description).
     type: list
     elements: dict
-    required: true
-  sign_up_roles: {description: Roles that a new user gets., type: list, elements: str, required: true}
+    default: []
+  sign_up_roles: {description: Roles that a new user gets., type: list, elements: str, default: []}
   client_scopes:
     description: Scopes in the format of ClientScopeRepresentation.
     type: list
     elements: dict
-    required: true
+    default: []
   clients:
     description: >-
       Clients in the format of ClientRepresentation. C(serviceAccountRoles) has the roles of the client itself.
     type: list
     elements: dict
-    required: true
+    default: []
+  absent_clients:
+    description: Clients to delete. With these, the module changes nothing else in the realm.
+    type: list
+    elements: str
+    default: []
   previous_secrets:
     description: If the admin client still has one of these, it gets C(secret).
     type: list
@@ -213,6 +218,11 @@ class Realm:
             has = {role["name"] for role in self._get(path)}
             self._assign(f"the client {name}", path, has, set(roles))
 
+    def delete_client(self, name: str) -> None:
+        """Delete a client, if there is one."""
+        for known in self._get(f"/clients?clientId={quote(name)}") or []:
+            self._change(f"deleted the client {name}", "DELETE", f"{self._path}/clients/{known['id']}", {})
+
     def secret(self, name: str, secret: str) -> None:
         """Change only the secret of a client."""
         (known,) = self._get(f"/clients?clientId={quote(name)}")
@@ -276,7 +286,9 @@ def run(module: AnsibleModule, fail: Callable[..., None]) -> None:
         if is_outdated:
             master.secret(asked["admin"], asked["secret"])
         realm = Realm(keycloak, asked["realm"]["realm"], dry=module.check_mode)
-        if realm.settings(asked["realm"]):
+        for name in asked["absent_clients"]:
+            realm.delete_client(name)
+        if not asked["absent_clients"] and realm.settings(asked["realm"]):
             realm.roles(asked["roles"], asked["sign_up_roles"])
             realm.client_scopes(asked["client_scopes"])
             for client in asked["clients"]:
@@ -297,11 +309,12 @@ def main() -> None:
             "secret": {"type": "str", "required": True, "no_log": True},
             "previous_secrets": {"type": "list", "elements": "str", "default": [], "no_log": True},
             "realm": {"type": "dict", "required": True},
-            "roles": {"type": "list", "elements": "dict", "required": True},
-            "sign_up_roles": {"type": "list", "elements": "str", "required": True},
-            "client_scopes": {"type": "list", "elements": "dict", "required": True},
-            "clients": {"type": "list", "elements": "dict", "required": True},
-            "client_secrets": {"type": "dict", "required": True, "no_log": True},
+            "roles": {"type": "list", "elements": "dict", "default": []},
+            "sign_up_roles": {"type": "list", "elements": "str", "default": []},
+            "client_scopes": {"type": "list", "elements": "dict", "default": []},
+            "clients": {"type": "list", "elements": "dict", "default": []},
+            "absent_clients": {"type": "list", "elements": "str", "default": []},
+            "client_secrets": {"type": "dict", "default": {}, "no_log": True},
             "timeout": {"type": "int", "default": 300},
         },
         supports_check_mode=True,

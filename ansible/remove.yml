@@ -1,0 +1,39 @@
+---
+# Deletes the database, Valkey, queues, bucket and login that have the name `service`, and that nothing in the inventory
+# uses any more. `freehold remove --delete-data` runs it after site.yml, which stops their users.
+- name: Wait for other operators
+  import_playbook: turn.yml
+
+- name: Delete the data of a service
+  hosts: [postgres, valkey, rabbitmq, identity]
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  roles:
+    - role: topology
+  tasks:
+    - name: Check the request
+      freehold.platform.preflight:
+        rules:
+          - that: service | default('') | string is match('[a-z][a-z0-9-]{0,39}\Z')
+            msg: "Name the service with -e service=NAME (it is `{{ service | default('') }}`)."
+          - that: confirm | default('') == inventory_dir | basename
+            msg: This deletes data. To confirm it, add -e confirm={{ inventory_dir | basename }}.
+          # A wrong need counts as none, so its data would seem unused.
+          - that: topology_needs.problems | length == 0
+            msg: "services: {{ topology_needs.problems | join('. ') }}."
+          - that: ansible_limit is undefined and not ansible_check_mode
+            msg: Data is deleted on all hosts or on none. Leave --limit and --check out.
+
+    - name: Delete what the host has of it
+      ansible.builtin.include_role:
+        name: "{{ __remove_part.role }}"
+        tasks_from: remove
+      when: __remove_part.group in group_names and service not in topology_needs.used_by[__remove_part.need]
+      loop:
+        - {need: postgres, role: patroni, group: postgres}
+        - {need: valkey, role: valkey, group: valkey}
+        - {need: rabbitmq, role: rabbitmq, group: rabbitmq}
+        - {need: bucket, role: swift, group: postgres}
+        - {need: login, role: keycloak, group: identity}
+      loop_control: {loop_var: __remove_part}

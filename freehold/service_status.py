@@ -1,0 +1,110 @@
+"""`status SERVICE`: the replicas of one service, and the state of what it needs."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import asdict, dataclass, field
+from typing import Any
+
+from freehold import playbooks, status
+from freehold.errors import FAILED, NO_ANSWER, WrongValueError
+from freehold.progress import console
+
+
+@dataclass
+class ServiceStatus:
+    """What the hosts report of a service. `needs` has a line of text for each need."""
+
+    service: str
+    images: list[str]
+    replicas: dict[str, dict[str, str]]
+    needs: dict[str, str] = field(default_factory=dict)
+    problems: list[str] = field(default_factory=list)
+
+
+def _parts(answers: status.Answers, part: str) -> dict[str, Any]:
+    """Return the answers to one question by host, without those of hosts that could not tell."""
+    return {host: one[part] for host, one in answers.items() if isinstance(one.get(part), dict)}
+
+
+def _postgres(need: dict[str, Any], answers: status.Answers) -> str:
+    return ", ".join(
+        f"database {need['name']} on {host}, {one['mb']} MB, {one['connections']} connections"
+        for host, one in _parts(answers, "postgres").items()
+    )
+
+
+def _valkey(need: dict[str, Any], answers: status.Answers) -> str:
+    if need.get("cluster"):
+        return f"user {need['name']} in the shared cluster {'cache' if need.get('evict') else 'sessions'}"
+    servers = _parts(answers, "valkey")
+    replicas = sum(one["follows"] for one in servers.values())
+    return ", ".join(
+        f"{need['name']} on {host}, {one['used_mb']} of {one['most_mb']} MB, {replicas} replicas"
+        for host, one in servers.items()
+        if one["primary"] and (replicas or not one["needs_replicas"])
+    )
+
+
+def _rabbitmq(need: dict[str, Any], answers: status.Answers) -> str:
+    for queues in _parts(answers, "rabbitmq").values():
+        lengths = ", ".join(f"{name} {messages}" for name, messages in sorted(queues.items()))
+        return f"virtual host {need['name']}, " + (f"messages in {lengths}" if lengths else "no queues")
+    return ""
+
+
+def _described(kind: str, need: dict[str, Any], answers: status.Answers) -> str:
+    """Return the state of a need in words, or nothing if it is not available."""
+    if "from" in need:
+        return f"external.{need['from']}, not checked"
+    if kind in ("bucket", "login"):
+        return f"{'bucket' if kind == 'bucket' else 'client'} {need['name']}, not checked"
+    return {"postgres": _postgres, "valkey": _valkey, "rabbitmq": _rabbitmq}[kind](need, answers)
+
+
+def summarise(service: dict[str, Any], answers: status.Answers) -> ServiceStatus:
+    """Return the status that follows from an entry of `topology_services` and the answers of the hosts."""
+    found = ServiceStatus(
+        service["name"],
+        images=sorted({one["image"] for one in answers.values() if one.get("image")}),
+        replicas={host: units for host, units in _parts(answers, "replicas").items() if units},
+        needs={kind: _described(kind, need, answers) for kind, need in service["needs"].items()},
+        problems=[f"{host}: {one['problem']}" for host, one in answers.items() if one.get("problem")],
+    )
+    found.problems += [
+        f"{host}: replica {number} is {state}"
+        for host, units in found.replicas.items()
+        for number, state in units.items()
+        if state != "running"
+    ]
+    if not found.replicas and (service["replicas"] or service["scaling"]):
+        found.problems.append("no replica runs")
+    found.problems += [f"its {kind} does not answer" for kind, text in found.needs.items() if not text]
+    return found
+
+
+def show(inventory: str, name: str, *, as_json: bool) -> int:
+    """Print the status of a service and return the exit status."""
+    listed = next(iter(playbooks.variables(inventory, "app[0]", "topology_services").values()))["topology_services"]
+    services = {one["name"]: one for one in listed}
+    if name not in services:
+        raise WrongValueError("service", f"must be one of {', '.join(services)} (it is {name})")
+    own = {kind: need["name"] for kind, need in services[name]["needs"].items() if "from" not in need}
+    answers = status.ask(inventory, "service", name, *(f"{kind}:{need}" for kind, need in own.items()))
+    found = summarise(services[name], answers)
+    if as_json:
+        print(json.dumps({"healthy": not found.problems, **asdict(found)}, indent=2))
+    else:
+        running = {host: sum(state == "running" for state in units.values()) for host, units in found.replicas.items()}
+        lines = {
+            "image": ", ".join(found.images),
+            "replicas": ", ".join(f"{count} on {host}" for host, count in running.items()),
+            **found.needs,
+        }
+        for label, text in lines.items():
+            console.print(f"{label:<9} {text or 'none'}", markup=False)
+        for problem in found.problems:
+            console.print(f"wrong: {problem}", markup=False)
+    if all(one.get("problem") for one in answers.values()):
+        return NO_ANSWER
+    return FAILED if found.problems else 0
