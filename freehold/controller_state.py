@@ -13,11 +13,12 @@ from typing import Any
 
 from cryptography.fernet import Fernet, InvalidToken
 
+from freehold import service_numbers
 from freehold.errors import UserError
 
 FORMAT = "freehold-controller-1"
 # Everything else in a state folder can be built again.
-STATE = ("pki/ca.crt", "pki/ca.key", "secrets.yml", "hosts.json", "recovery-sheet.confirmed")
+STATE = ("pki/ca.crt", "pki/ca.key", "secrets.yml", "hosts.json", service_numbers.FILE, "recovery-sheet.confirmed")
 MAX_BYTES = 16 << 20
 
 

@@ -12,11 +12,11 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from freehold import controller_state
+from freehold import controller_state, service_numbers
 from freehold.errors import UserError
 
 KEY, AUTHORITIES = "pki/ca.key", "pki/ca.crt"
-FILES = (KEY, AUTHORITIES, "pki/next.key", "hosts.json")
+FILES = (KEY, AUTHORITIES, "pki/next.key", "hosts.json", service_numbers.FILE)
 # The version that this controller last took from the hosts or gave to them.
 RECORD = "shared.json"
 END = "-----END CERTIFICATE-----"

@@ -31,8 +31,8 @@ short_description: Wait until no other controller changes the hosts
 description:
   - Takes a lock on C(hosts) over SSH, which a process on the controller keeps until the playbook ends. Hosts that do
     not answer are left out.
-  - Updates the certificate authority and the record of added hosts in C(folder) from the hosts' encrypted copy, and
-    gives the hosts each later change. Read the inventory again afterwards.
+  - Updates the certificate authority and the records of added hosts and of services' numbers in C(folder) from the
+    hosts' encrypted copy, and gives the hosts each later change. Read the inventory again afterwards.
   - Fails if the hosts trust only authorities that C(folder) lacks, or if none of the passphrases opens their copy.
 options:
   hosts: {description: Hosts that keep the lock and the copy., type: list, elements: str, required: true}

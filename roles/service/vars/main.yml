@@ -64,7 +64,7 @@ __service_needs_from:
 __service_purge: []
 __service_absent: []
 
-__service_numbers: "{{ services | map(attribute='number') }}"
+__service_numbers: "{{ __service_all | map(attribute='number') }}"
 __service_names: "{{ services | map(attribute='name') }}"
 __service_webs: "{{ __service_all | selectattr('kind', 'eq', 'web') }}"
 __service_workers: "{{ __service_all | rejectattr('kind', 'eq', 'web') }}"
@@ -113,7 +113,7 @@ __service_rules:
   - that: __service_numbers | unique | length == __service_numbers | length
     msg: >-
       services: numbers must be unique (they are {{ __service_numbers | join(', ') }}). The number determines the
-      network and the user IDs of a service. Use 1 to 200, and never the number of a service that ran before.
+      network and the user IDs of a service. Leave `number` out of a new service: it then gets an unused one.
   - that: __service_numbers | select('lt', 1) | length == 0 and __service_numbers | select('gt', 200) | length == 0
     msg: "services: numbers must be between 1 and 200 (they are {{ __service_numbers | join(', ') }})."
   - that: __service_listening | rejectattr('port', 'in', range(1, 65536)) | length == 0

@@ -286,14 +286,17 @@ topology_services: >-
   {{ [{'archive': '', 'hosts': 'app', 'replicas': 1, 'port': 0, 'health': '', 'metrics': '',
        'drain_seconds': 10, 'memory_mb': 256, 'cpus': 1.0, 'settings': {}, 'secrets': [], 'egress': [],
        'command': [], 'pre_deploy': [], 'pre_deploy_secrets': [], 'routes': [], 'scaling': {}}]
-     | product(services) | map('combine') | map('freehold.platform.settings_as_written')
+     | product(services | freehold.platform.numbered(topology_state_dir))
+     | map('combine') | map('freehold.platform.settings_as_written')
      | map('freehold.platform.with_defaults') | map('freehold.platform.with_needs')
      | map('freehold.platform.with_other_keys', [orders_field_keys_other | default(''),
            orders_hmac_key_previous | default(''), orders_oidc_client_secret_other | default('')]) }}
 # Servers outside the platform that services use, by a name of your choice (docs/reference/external.md).
 external: {}
 # The databases, queues, buckets and clients that `needs` ask for, without passwords.
-topology_needs: "{{ services | freehold.platform.all_needs(topology_url, external) }}"
+topology_needs: >-
+  {{ services | freehold.platform.numbered(topology_state_dir)
+     | freehold.platform.all_needs(topology_url, external) }}
 # The Valkeys that services have for themselves, and the hosts that each have a copy of all of them.
 topology_own_valkeys: "{{ topology_needs | freehold.platform.own_valkeys(topology_ports) }}"
 topology_valkey_hosts: >-

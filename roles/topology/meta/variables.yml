@@ -800,7 +800,8 @@ argument_specs:
           {{ [{'archive': '', 'hosts': 'app', 'replicas': 1, 'port': 0, 'health': '', 'metrics': '',
                'drain_seconds': 10, 'memory_mb': 256, 'cpus': 1.0, 'settings': {}, 'secrets': [], 'egress': [],
                'command': [], 'pre_deploy': [], 'pre_deploy_secrets': [], 'routes': [], 'scaling': {}}]
-             | product(services) | map('combine') | map('freehold.platform.settings_as_written')
+             | product(services | freehold.platform.numbered(topology_state_dir))
+             | map('combine') | map('freehold.platform.settings_as_written')
              | map('freehold.platform.with_defaults') | map('freehold.platform.with_needs')
              | map('freehold.platform.with_other_keys', [orders_field_keys_other | default(''),
                    orders_hmac_key_previous | default(''), orders_oidc_client_secret_other | default('')]) }}
@@ -813,7 +814,9 @@ argument_specs:
       topology_needs:
         description: The databases, queues, buckets and clients that services need, for roles to read.
         type: dict
-        default: "{{ services | freehold.platform.all_needs(topology_url, external) }}"
+        default: >-
+          {{ services | freehold.platform.numbered(topology_state_dir)
+             | freehold.platform.all_needs(topology_url, external) }}
       topology_own_valkeys:
         description: The Valkeys that services have for themselves, with their ports, for roles to read.
         type: list
@@ -962,9 +965,8 @@ argument_specs:
           number:
             description: >-
               Unique number from 1 to 200. It determines the subnet, the bridge and the user IDs of the service on every
-              host.
+              host. By default, site.yml chooses one that no service has had, and records it in the state folder.
             type: int
-            required: true
           image:
             description: >-
               First image, REPOSITORY@sha256:DIGEST in the platform's registry. ansible/deploy.yml deploys and records

@@ -1,6 +1,7 @@
 ---
 # Saves time at the start of site.yml: a run uses each of these variables some hundred times, and computing one reads
 # the variables of every host. Without this task, the defaults give the same values.
+# It also records the numbers of new services, before any host uses them.
 - name: Compute the variables that are the same for all hosts
   ansible.builtin.set_fact:
     topology_addresses: "{{ topology_addresses }}"
@@ -14,5 +15,5 @@
     topology_log_search_hosts: "{{ topology_log_search_hosts }}"
     topology_storage_hosts: "{{ topology_storage_hosts }}"
     topology_backup_hosts: "{{ topology_backup_hosts }}"
-    topology_services: "{{ topology_services }}"
+    topology_services: "{{ query('freehold.platform.recorded_numbers', topology_services, topology_state_dir) }}"
     topology_needs: "{{ topology_needs }}"

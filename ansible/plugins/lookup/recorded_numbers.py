@@ -1,0 +1,23 @@
+"""The entries of `services`, after their numbers were recorded in the state folder."""
+
+from __future__ import annotations
+
+import sys
+from pathlib import Path
+from typing import Any
+
+from ansible.plugins.lookup import LookupBase
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
+from freehold import service_numbers
+
+
+class LookupModule(LookupBase):
+    """Takes entries that all have a number, and the state folder. Check mode records nothing."""
+
+    def run(self, terms: list[Any], variables: dict[str, Any] | None = None, **_: object) -> list[Any]:
+        """Return the entries."""
+        services, folder = terms
+        if not (variables or {}).get("ansible_check_mode"):
+            service_numbers.record(services, str(folder))
+        return list(services)
