@@ -1,8 +1,8 @@
 ---
 # Deploys an image: `ansible-playbook ansible/deploy.yml -e service=orders-api -e image=orders@sha256:...`
 # `service` takes several names, separated by commas, if the services share the image. `-e archive=FILE` pushes an OCI
-# archive first; without it the registries must have the image. `--limit` deploys to some hosts only; the next run of
-# site.yml deploys to the others.
+# archive first. `-e image=REGISTRY/REPOSITORY:TAG` copies the image from there. Otherwise the platform's registries
+# must have it. `--limit` deploys to some hosts only; the next run of site.yml deploys to the others.
 #
 # Migrations (`pre_deploy`) run once. Then the hosts are updated one at a time, and no request fails: a host tells the
 # edges to send requests elsewhere, finishes those it has, starts the new image, and takes requests again when it is
@@ -23,6 +23,7 @@
   any_errors_fatal: true
   vars:
     __deploy_named: "{{ topology_services | selectattr('name', 'in', service | default('') | split(',')) }}"
+    __deploy_asked: {name: asked, image: "{{ image | default('') }}", archive: "{{ archive | default('') }}"}
     __deploy_webs: "{{ __deploy_named | selectattr('kind', 'eq', 'web') | selectattr('routes') }}"
     __deploy_hosts: >-
       {{ __deploy_named | map(attribute='hosts') | unique | map('extract', groups) | flatten | unique
@@ -37,10 +38,10 @@
             msg: >-
               service must be one of {{ services | map(attribute='name') | join(', ') }} (it is
               `{{ service | default('') }}`): -e service=NAME.
-          - that: image | default('') is match('^[a-z0-9][a-z0-9._/-]*@sha256:[0-9a-f]{64}$')
+          - that: __deploy_asked is freehold.platform.with_usable_image
             msg: >-
-              image must be a repository and a digest (it is `{{ image | default('') }}`):
-              -e image=REPOSITORY@sha256:DIGEST.
+              image must have the form REGISTRY/REPOSITORY:TAG, REPOSITORY@sha256:DIGEST, or REPOSITORY with an archive
+              (it is `{{ image | default('') }}`).
           - that: archive is not defined or archive is file
             msg: "archive must be the path of an OCI archive on this machine (it is `{{ archive | default('') }}`)."
           - that: not canary | default(false) | bool or __deploy_webs | length > 0
@@ -51,6 +52,26 @@
             msg: >-
               canary needs at least two hosts, because it compares them. The service is deployed only to
               {{ __deploy_hosts | join(', ') }}. Leave canary out.
+
+    - name: Find the digest of the image
+      when: image is not freehold.platform.pinned
+      block:
+        - name: Ask the hosts for their architecture
+          ansible.builtin.setup:
+            gather_subset: ["!all", "!min", platform]
+          when: inventory_hostname in __deploy_hosts
+
+        - name: Ask the archive or the registry
+          freehold.platform.image_digests:
+            services: ["{{ __deploy_asked }}"]
+            machines: "{{ __deploy_hosts | map('extract', hostvars, ['ansible_facts', 'architecture']) }}"
+          register: __deploy_resolved
+          run_once: true  # noqa: run-once[task]
+
+    - name: Remember the image and where it comes from
+      ansible.builtin.set_fact:
+        __deploy_image: "{{ __deploy_resolved.images.asked | default(image) }}"
+        __deploy_sources: "{{ __deploy_resolved.sources | default({image: archive} if archive is defined else {}) }}"
 
     - name: Find the service's hosts
       ansible.builtin.group_by:
@@ -84,7 +105,7 @@
         name: registry
         tasks_from: push.yml
       vars:
-        __registry_images: "{{ {image: archive} if archive is defined else {} }}"
+        __registry_images: "{{ __deploy_sources }}"
 
 - name: Prepare the hosts while the previous image answers requests
   hosts: deploy_targets
@@ -100,7 +121,8 @@
         tasks_from: prepare.yml
       vars:
         __service_deployed: "{{ service | split(',') }}"
-        __service_pre_deploy_images: "{{ __service_images | combine(dict(__service_deployed | product([image]))) }}"
+        __service_pre_deploy_images: >-
+          {{ __service_images | combine(dict(__service_deployed | product([__deploy_image]))) }}
 
 - name: Let PgBouncer forget statements from before the migrations
   hosts: postgres
@@ -153,7 +175,8 @@
             name: service
             tasks_from: deploy.yml
           vars:
-            __service_images: "{{ __service_recorded.images | combine(dict(__service_deployed | product([image]))) }}"
+            __service_images: >-
+              {{ __service_recorded.images | combine(dict(__service_deployed | product([__deploy_image]))) }}
       rescue:
         - name: Remember why the image does not run
           ansible.builtin.set_fact:
@@ -256,7 +279,8 @@
             name: service
             tasks_from: deploy.yml
           vars:
-            __service_images: "{{ __service_recorded.images | combine(dict(__service_deployed | product([image]))) }}"
+            __service_images: >-
+              {{ __service_recorded.images | combine(dict(__service_deployed | product([__deploy_image]))) }}
       rescue:
         - name: Return to the previous image
           ansible.builtin.include_role:
@@ -286,10 +310,10 @@
         tasks_from: record.yml
       vars:
         __service_deployed: "{{ service | split(',') }}"
-        __service_deployed_image: "{{ image }}"
+        __service_deployed_image: "{{ __deploy_image }}"
 
     - name: Mark the deploy on the dashboards
       community.general.syslogger:
         ident: freehold-deploy
-        msg: "freehold-deploy {{ service }} {{ image }}"
+        msg: "freehold-deploy {{ service }} {{ __deploy_image }}"
       run_once: true  # noqa: run-once[task]

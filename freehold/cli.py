@@ -15,7 +15,7 @@ from pathlib import Path
 import rich_click as click
 from click.shell_completion import get_completion_class
 
-from freehold import backup_commands, maintenance_commands, paths
+from freehold import backup_commands, image_names, maintenance_commands, paths
 from freehold.command import Command, Commands, hint
 from freehold.errors import MISUSED, UserError
 from freehold.lab_commands import lab
@@ -60,7 +60,7 @@ def _drills() -> dict[str, str]:
 
 SERVICE_NAME = Text("name", r"[A-Za-z0-9@._-]*", "contain only letters, digits and @ . _ -")
 # The playbook checks the digest itself.
-IMAGE = Text("image", r"[a-z0-9][a-z0-9._/-]*@sha256:\w+", "be REPOSITORY@sha256:DIGEST")
+IMAGE = Text("image", r"[A-Za-z0-9][\w.:/-]*(@sha256:\w+)?", f"be {image_names.FORMS}")
 
 
 @click.group(cls=Commands, epilog="`COMMAND --help` shows the options of a command and an example.")
@@ -349,13 +349,19 @@ def _ssh(inventory: str, host: str, words: tuple[str, ...]) -> None:
     panel=OPERATE,
     params=[
         Argument(["service"], envvar="SERVICE", example="hello", help="Service, or several that share the image."),
-        Argument(["image"], envvar="IMAGE", type=IMAGE, example="hello@sha256:DIGEST", help="Repository and digest."),
+        Argument(
+            ["image"],
+            envvar="IMAGE",
+            type=IMAGE,
+            example="hello",
+            help="Name for the archive's image, REGISTRY/REPOSITORY:TAG, or REPOSITORY@sha256:DIGEST.",
+        ),
         Option(
             ["--archive"],
             envvar="ARCHIVE",
             type=click.Path(resolve_path=True),
             example="hello.tar",
-            help="OCI archive with the image. Not needed if the registries already have the image.",
+            help="OCI archive with the image. Not needed if a registry has the image.",
         ),
         Option(["--canary"], envvar="CANARY", is_flag=True, help="Try the image on one host first."),
         INVENTORY,

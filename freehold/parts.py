@@ -80,7 +80,7 @@ PARTS: dict[str, Part] = {
         _in_lab("services", "tests/system", "tests/operations"),
     ),
     "needs": Part(
-        "a Django application with its own database, queue, bucket and login; external servers",
+        "a Django application with its own database, queue, bucket and login; external servers; tags",
         _in_lab("needs", "tests/system", layout="three"),
     ),
     "valkey": Part("Celery and BullMQ with a Valkey of their own, during faults", _valkey),

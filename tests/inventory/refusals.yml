@@ -207,8 +207,8 @@ service:
     says: ["`needs` of orders-api must be a mapping such as {postgres: {}}"]
   - change: {needs: {postgres: {}}, settings: {DATABASE_URL: "postgresql://elsewhere"}}
     says: ["`needs.postgres` of orders-api sets DATABASE_URL, and so does its `settings`"]
-  - change: {image: "orders:latest"}
-    says: ["services: `image` of orders-api must have the form REPOSITORY@sha256:DIGEST (it is orders:latest)", digest]
+  - change: {image: "orders:latest", archive: ""}
+    says: ["services: `image` of orders-api must have the form REGISTRY/REPOSITORY:TAG", (it is orders:latest)]
   - change: {kind: worker, routes: [], health: "", port: 0}
     says: ["services: ports must be between 1 and 65535", Only a worker without `health` and `metrics` needs none]
   - change: {health: ""}

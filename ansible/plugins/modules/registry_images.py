@@ -1,5 +1,5 @@
 #!/usr/bin/python
-"""Push OCI archives of the controller to a registry that lacks them."""
+"""Copy images from OCI archives or other registries to a registry that lacks them."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ except ImportError:
 
 DOCUMENTATION = r"""
 module: registry_images
-short_description: Push OCI archives of the controller to a registry that lacks them
+short_description: Copy images from OCI archives or other registries to a registry that lacks them
 description:
   - Runs on the controller. Images whose digest the registry already has are skipped. Others are pushed unchanged, with
     the same digest, and tagged with its first 12 digits so that a garbage collection keeps them.
@@ -35,7 +35,10 @@ description:
     certificate, valid for an hour, and deletes it afterwards.
 options:
   registry: {description: Address and port of the registry., type: str, required: true}
-  images: {description: "The archive of each image, by REPOSITORY@DIGEST.", type: dict, required: true}
+  images:
+    description: The source of each image, by REPOSITORY@DIGEST. It is an archive, or starts with C(docker://).
+    type: dict
+    required: true
   authority: {description: Folder with C(ca.crt) and C(ca.key)., type: path, required: true}
   timeout: {description: Maximum number of seconds for the push of one image., type: int, default: 300}
 """
@@ -122,17 +125,22 @@ def holds_soon(registry: str, folder: str, name: str, digest: str) -> bool:
             time.sleep(0.5)
 
 
-def push(module: AnsibleModule, folder: str, image: str, archive: str) -> None:
-    """Copy the archive to the registry, and check that it has the expected digest there."""
+def push(module: AnsibleModule, folder: str, image: str, source: str) -> None:
+    """Copy the image to the registry, and check that it has the expected digest there."""
     registry = module.params["registry"]
     name, _, digest = image.partition("@")
     tag = digest.removeprefix("sha256:")[:12]
     skopeo = module.get_bin_path("skopeo", required=True)
+    # Podman reads this variable, but skopeo 1.9 does not.
+    settings = [f"--registries-conf={file}"] if (file := os.environ.get("CONTAINERS_REGISTRIES_CONF")) else []
     # By default, skopeo needs the user's policy file, which a controller may not have.
-    command = [skopeo, "--insecure-policy", "copy", "--quiet", "--all", "--preserve-digests", "--dest-cert-dir", folder]
-    command += [f"oci-archive:{archive}", f"docker://{registry}/{name}:{tag}"]
+    command = [skopeo, *settings, "--insecure-policy", "copy", "--quiet", "--all", "--preserve-digests"]
+    command += ["--remove-signatures", "--dest-cert-dir", folder]
+    command += [source if source.startswith("docker://") else f"oci-archive:{source}"]
+    command += [f"docker://{registry}/{name}:{tag}"]
     # The registry's firewall accepts the controller, not the user's proxy.
-    env = {**os.environ, "NO_PROXY": "*"}
+    direct = os.environ.get("NO_PROXY") or os.environ.get("no_proxy", "")  # noqa: SIM112
+    env = {**os.environ, "NO_PROXY": f"{registry},{direct}"}
     try:
         done = subprocess.run(
             command, capture_output=True, text=True, timeout=module.params["timeout"], check=False, env=env
@@ -142,7 +150,7 @@ def push(module: AnsibleModule, folder: str, image: str, archive: str) -> None:
     if done.returncode != 0:
         module.fail_json(msg=f"{name} was not pushed to {registry}: {done.stderr.strip()}")
     if not holds_soon(registry, folder, name, digest):
-        module.fail_json(msg=f"{archive} is not {image}: after the push, the image has another digest in the registry")
+        module.fail_json(msg=f"{source} is not {image}: after the push, the image has another digest in the registry")
 
 
 def main() -> None:
@@ -161,12 +169,12 @@ def main() -> None:
         module.exit_json(changed=True, pushed=list(module.params["images"]))
     with tempfile.TemporaryDirectory() as folder:
         make_certificate(module.params["authority"], folder)
-        for image, archive in module.params["images"].items():
+        for image, source in module.params["images"].items():
             name, _, digest = image.partition("@")
             try:
                 present = holds_soon(module.params["registry"], folder, name, digest)
                 if not present and not module.check_mode:
-                    push(module, folder, image, archive)
+                    push(module, folder, image, source)
             except (OSError, http.client.HTTPException) as error:
                 if not module.check_mode:
                     module.fail_json(msg=f"the registry at {module.params['registry']} does not answer: {error}")

@@ -113,7 +113,7 @@ def read(module: AnsibleModule) -> None:
         if not images[name] and not module.check_mode:
             module.fail_json(
                 msg=f"services: {name} has no image, neither in etcd's record nor in the inventory. "
-                "Set `image` to REPOSITORY@sha256:DIGEST; in the lab `make up` builds it."
+                "Set `image`; in the lab `make up` builds it."
             )
     if not reachable:
         module.warn(f"etcd does not answer, so the services keep the images that are configured on this host: {why}")

@@ -5,17 +5,19 @@ __registry_data: /var/lib/docker-registry
 __registry_listen: 127.0.0.1:5000
 __registry_metrics: 127.0.0.1:5001
 # Port of the host proxy, through which the controller pushes images.
-__registry_address: "{{ topology_addresses[inventory_hostname] }}:{{ topology_ports.registry }}"
+__registry_host: "{{ inventory_hostname }}"
+__registry_address: "{{ topology_addresses[__registry_host] }}:{{ topology_ports.registry }}"
 
 # Archives of the services' first images, by the image name in the inventory. deploy.yml sets the image that it deploys
-# instead.
+# instead, and the role service those whose digest it had to find.
 __registry_given: "{{ topology_services | selectattr('archive') | selectattr('image') }}"
 __registry_images: >-
-  {{ dict(__registry_given | map(attribute='image') | zip(__registry_given | map(attribute='archive'))) }}
+  {{ __registry_given | selectattr('image', 'freehold.platform.pinned') | items2dict('image', 'archive') }}
+__registry_missing: "{{ __registry_given | map(attribute='archive') | unique | reject('file') }}"
 
 __registry_rules:
-  - that: __registry_images.values() | reject('file') | length == 0
+  - that: __registry_missing | length == 0
     msg: >-
-      services: the archive {{ __registry_images.values() | reject('file') | join(', ') }} does not exist on the
+      services: the archive {{ __registry_missing | join(', ') }} does not exist on the
       controller. Set `archive` to the path of an OCI archive (docs/tutorials/your-own-service.md). In the lab,
       `make up` builds the order service's.

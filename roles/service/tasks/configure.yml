@@ -10,6 +10,10 @@
     record: "{{ __service_record }}"
   register: __service_recorded
 
+- name: Find the images of new services that name no digest
+  ansible.builtin.include_tasks: first_images.yml
+  when: __service_unresolved | length > 0
+
 # Before their units are removed: without a unit, systemd would kill a replica and leave its container behind.
 - name: Stop replicas that are no longer needed
   freehold.platform.service_replicas:

@@ -1,7 +1,6 @@
 ---
 __service_home: /etc/freehold/services
 __service_registry: "registry.{{ topology_domain }}:{{ topology_ports.registry }}"
-__service_image_pattern: '^[a-z0-9][a-z0-9._/-]*@sha256:[0-9a-f]{64}$'
 __service_most_replicas: 9
 
 __service_all: "{{ topology_services }}"
@@ -38,8 +37,13 @@ __service_record:
 # The user that the history of the record shows for each change.
 __service_by: "{{ lookup('ansible.builtin.env', 'SUDO_USER') or lookup('ansible.builtin.pipe', 'id -un') }}"
 
+# The services of all hosts that have never run, and whose image has no digest yet.
+__service_unresolved: >-
+  {{ __service_all | selectattr('image') | rejectattr('image', 'freehold.platform.pinned')
+     | selectattr('name', 'in', ansible_play_hosts | map('extract', hostvars, ['__service_recorded', 'unrecorded'])
+                                | flatten) }}
 # The images in the services' files. deploy.yml overrides this for the service that it deploys.
-__service_images: "{{ __service_recorded.images }}"
+__service_images: "{{ __service_recorded.images | combine(__service_first.images | default({})) }}"
 __service_pre_deploy_images: "{{ __service_images }}"
 __service_fetched: >-
   {{ __service_images.values() | select | unique | sort | map('regex_replace', '^', __service_registry ~ '/') | list }}
@@ -70,8 +74,7 @@ __service_webs: "{{ __service_all | selectattr('kind', 'eq', 'web') }}"
 __service_workers: "{{ __service_all | rejectattr('kind', 'eq', 'web') }}"
 __service_checked: "{{ __service_webs + __service_workers | selectattr('health') }}"
 __service_listening: "{{ __service_checked + __service_workers | rejectattr('health') | selectattr('metrics') }}"
-__service_bad_images: >-
-  {{ __service_all | selectattr('image') | rejectattr('image', 'match', __service_image_pattern) }}
+__service_bad_images: "{{ __service_all | selectattr('image') | reject('freehold.platform.with_usable_image') }}"
 __service_empty_secrets: >-
   {{ __service_secret_names | zip(__service_secret_values | map('string') | map('length')) | selectattr(1, 'eq', 0)
      | map('first') }}
@@ -164,8 +167,8 @@ __service_rules:
   - that: __service_bad_images | length == 0
     msg: >-
       services: `image` of {{ __service_bad_images | map(attribute='name') | join(', ') }} must have the form
-      REPOSITORY@sha256:DIGEST (it is {{ __service_bad_images | map(attribute='image') | join(', ') }}).
-      `skopeo inspect` shows the digest.
+      REGISTRY/REPOSITORY:TAG, REPOSITORY@sha256:DIGEST, or REPOSITORY with an `archive` (it is
+      {{ __service_bad_images | map(attribute='image') | join(', ') }}).
   - that: __service_empty_secrets | length == 0
     msg: >-
       services: the secret {{ __service_empty_secrets | join(', ') }} is unknown or empty. In the lab `make up`

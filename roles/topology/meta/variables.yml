@@ -969,8 +969,8 @@ argument_specs:
             type: int
           image:
             description: >-
-              First image, REPOSITORY@sha256:DIGEST in the platform's registry. ansible/deploy.yml deploys and records
-              later ones.
+              First image: REGISTRY/REPOSITORY:TAG, a name for the image in C(archive), or REPOSITORY@sha256:DIGEST in
+              the platform's registry. ansible/deploy.yml deploys and records later ones.
             type: str
             required: true
           archive:

@@ -1,0 +1,52 @@
+"""Find the digests of images that are named by a tag or by an archive."""
+
+from __future__ import annotations
+
+import sys
+from pathlib import Path
+from typing import Any
+
+from ansible.errors import AnsibleActionFail
+
+from ansible.plugins.action import ActionBase
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
+from freehold import image_names
+from freehold.errors import UserError
+
+DOCUMENTATION = r"""
+module: image_digests
+short_description: Find the digests of images that are named by a tag or by an archive
+description:
+  - Runs on the controller, with its logins at other registries, and changes nothing.
+  - Returns C(images), REPOSITORY@DIGEST for each name, and C(sources), which M(freehold.platform.registry_images) takes.
+options:
+  services: {description: "Each with C(name), C(image) and C(archive).", type: list, elements: dict, required: true}
+  machines: {description: Architecture of each host that will run them., type: list, elements: str, required: true}
+"""
+
+
+class ActionModule(ActionBase):
+    """Asks once for each image, so that services with the same tag get the same digest."""
+
+    _requires_connection = False
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        """Return `images` and `sources`."""
+        result: dict[str, Any] = super().run(tmp, task_vars)
+        _, arguments = self.validate_argument_spec(
+            {
+                "services": {"type": "list", "elements": "dict", "required": True},
+                "machines": {"type": "list", "elements": "str", "required": True},
+            }
+        )
+        asked = {one["name"]: (str(one["image"]), str(one["archive"])) for one in arguments["services"]}
+        try:
+            found = {one: image_names.resolve(*one, arguments["machines"]) for one in set(asked.values())}
+        except UserError as error:
+            raise AnsibleActionFail(str(error)) from None
+        return result | {
+            "changed": False,
+            "images": {name: found[one].image for name, one in asked.items()},
+            "sources": {one.image: one.source for one in found.values()},
+        }

@@ -1,0 +1,24 @@
+"""Tests for the names of container images."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
+from freehold import image_names
+
+
+def with_usable_image(service: Mapping[str, Any]) -> bool:
+    """Return whether `image` and `archive` say where the image is."""
+    return image_names.is_usable(service["image"], service["archive"])
+
+
+class TestModule:
+    """The tests of this file."""
+
+    def tests(self) -> dict[str, Any]:
+        """Return them by name."""
+        return {"pinned": image_names.is_pinned, "with_usable_image": with_usable_image}

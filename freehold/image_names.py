@@ -1,0 +1,100 @@
+"""The ways to name a container image, and the digest that such a name has now."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import os
+import re
+import subprocess
+from collections.abc import Collection
+from dataclasses import dataclass
+
+from freehold.errors import UserError
+
+# An image in the platform's registries.
+PINNED = re.compile(r"[a-z0-9][a-z0-9._/-]*@sha256:[0-9a-f]{64}")
+NAME = re.compile(
+    r"(?:(?P<registry>[a-zA-Z0-9][a-zA-Z0-9-]*(?:(?:\.[a-zA-Z0-9-]+)+(?::[0-9]+)?|:[0-9]+))/)?"
+    r"(?P<path>[a-z0-9][a-z0-9._/-]*)(?::(?P<tag>\w[\w.-]{0,127}))?(?:@(?P<digest>sha256:[0-9a-f]{64}))?",
+    re.ASCII,
+)
+FORMS = "REGISTRY/REPOSITORY:TAG, REPOSITORY@sha256:DIGEST, or REPOSITORY with an archive"
+# What images call the architectures that hosts report.
+ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
+SECONDS = 120
+
+
+@dataclass(frozen=True)
+class Resolved:
+    """An image as the platform's registries will know it, and the archive or the `docker://` address that has it."""
+
+    image: str
+    source: str
+
+
+def is_pinned(image: object) -> bool:
+    """Return whether this is the name of an image in the platform's registries."""
+    return PINNED.fullmatch(str(image)) is not None
+
+
+def is_usable(image: object, archive: object = "") -> bool:
+    """Return whether the name says where the image is. A guessed registry could have a stranger's image."""
+    parts = NAME.fullmatch(str(image))
+    return is_pinned(image) or bool(parts and (archive or parts["registry"]))
+
+
+def resolve(image: str, archive: str, machines: Collection[str]) -> Resolved:
+    """Return the image with its digest. If all `machines` have one architecture, only its variant is chosen.
+
+    Raises:
+        UserError: the archive or the registry does not have such an image.
+    """
+    parts = NAME.fullmatch(image)
+    if not parts or not is_usable(image, archive):
+        raise UserError(f"The image {image} must have the form {FORMS}.")
+    registry, path = (parts["registry"] or "").lower(), parts["path"]
+    repository = "/".join(filter(None, (registry.replace(":", "-"), path)))
+    if archive:
+        return Resolved(f"{repository}@{parts['digest'] or _digest(_manifest(f'oci-archive:{archive}'))}", archive)
+    place = f"docker://{registry}/{path}"
+    manifest = _manifest(f"{place}@{parts['digest']}" if parts["digest"] else f"{place}:{parts['tag'] or 'latest'}")
+    digest = _variant(image, manifest, machines)
+    return Resolved(f"{repository}@{digest}", f"{place}@{digest}")
+
+
+def _variant(image: str, manifest: bytes, machines: Collection[str]) -> str:
+    listed = json.loads(manifest).get("manifests", [])
+    offered = {
+        one["platform"]["architecture"]: one["digest"]
+        for one in reversed(listed)
+        if one.get("platform", {}).get("os") == "linux"
+    }
+    wanted = sorted({ARCHITECTURES.get(machine, machine) for machine in machines})
+    if offered and (missing := [name for name in wanted if name not in offered]):
+        raise UserError(f"{image} is not built for {', '.join(missing)}, only for {', '.join(sorted(offered))}.")
+    return str(offered[wanted[0]]) if offered and len(wanted) == 1 else _digest(manifest)
+
+
+def _digest(manifest: bytes) -> str:
+    return f"sha256:{hashlib.sha256(manifest).hexdigest()}"
+
+
+def _manifest(source: str) -> bytes:
+    # Podman reads this variable, but skopeo 1.9 does not.
+    settings = [f"--registries-conf={file}"] if (file := os.environ.get("CONTAINERS_REGISTRIES_CONF")) else []
+    command = ["skopeo", *settings, "inspect", "--raw", source]
+    try:
+        done = subprocess.run(command, capture_output=True, timeout=SECONDS, check=False)
+    except FileNotFoundError as error:
+        raise UserError("Install skopeo on this machine. It reads and copies images.") from error
+    except subprocess.TimeoutExpired as error:
+        raise UserError(f"{source} did not answer within {SECONDS} s.") from error
+    if done.returncode != 0:
+        advice = (
+            "Check its name. If it is private, run `skopeo login REGISTRY` on this machine."
+            if source.startswith("docker://")
+            else "Save one image with `podman save --format oci-archive`."
+        )
+        raise UserError(f"Cannot read {source}. {advice}\n{done.stderr.decode(errors='replace').strip()}")
+    return done.stdout

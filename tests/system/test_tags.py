@@ -1,0 +1,106 @@
+"""A service names its image by a tag in another registry, and has no number (docs/reference/services.md)."""
+
+from __future__ import annotations
+
+import json
+import socket
+import subprocess
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+import pytest
+
+from freehold import service_numbers
+from freehold.lab import hosts
+from freehold.lab.podman import podman
+from tests.support import deploys, images, watch
+from tests.support.commands import freehold
+from tests.support.needs import converge, variables_file
+from tests.support.site import Site
+
+pytestmark = pytest.mark.slow("eight minutes", "needs")
+
+NAME, REGISTRY = "tagged", "registry.example.com"
+REPOSITORY = f"{REGISTRY}/acme/shop"
+SECONDS = 600
+
+
+@dataclass
+class Vendor:
+    """A registry on this machine, which the lab's hosts cannot reach."""
+
+    address: str
+    folder: Path
+    base: Path
+
+    def publish(self, tag: str, label: str) -> str:
+        """Push another image, in Docker's format as most vendors do. Return the name that the platform gives it."""
+        archive, digest = self.folder / "image.tar", self.folder / "digest"
+        images.variant(self.base, archive, label)
+        copy = ["skopeo", "--insecure-policy", "copy", "--format=v2s2", "--dest-tls-verify=false"]
+        target = f"docker://{self.address}/acme/shop:{tag}"
+        subprocess.run([*copy, f"--digestfile={digest}", f"oci-archive:{archive}", target], check=True)
+        return f"{REPOSITORY}@{digest.read_text(encoding='ascii')}"
+
+
+@pytest.fixture
+def vendor(site: Site, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Vendor]:
+    """Run the registry from the image of the lab's hosts, as the mirror of a name that does not exist."""
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        port = free.getsockname()[1]
+    address, settings = f"127.0.0.1:{port}", tmp_path / "registries.conf"
+    settings.write_text(f'[[registry]]\nprefix = "{REGISTRY}"\nlocation = "{address}"\ninsecure = true\n', "utf-8")
+    monkeypatch.setenv("CONTAINERS_REGISTRIES_CONF", str(settings))
+    config = {"version": "0.1", "storage": {"filesystem": {"rootdirectory": "/srv"}}, "http": {"addr": address}}
+    image = podman("inspect", "--format={{.Image}}", hosts.container_of(site.lab, site.groups["app"][0])).strip()
+    serve = f"echo '{json.dumps(config)}' >/config.yml && exec docker-registry serve /config.yml"
+    container = podman("run", "--detach", "--network=host", image, "sh", "-c", serve).strip()
+
+    def silence() -> list[str]:
+        with socket.socket() as line:
+            return [f"{address} does not answer"] if line.connect_ex(("127.0.0.1", port)) else []
+
+    try:
+        watch.wait_for(silence)
+        yield Vendor(address, tmp_path, site.lab.state / "artifacts/orders.tar")
+    finally:
+        podman("rm", "--force", "--time=0", container)
+        variables_file(site).unlink(missing_ok=True)
+
+
+def running(site: Site) -> set[str]:
+    """Return the images of the replicas, without the platform's registry."""
+    said = site.ask_all(site.groups["app"], f"sudo podman inspect --format '{{{{.ImageName}}}}' {NAME}-1")
+    return {str(one).strip().partition("/")[2] for one in said.values()}
+
+
+def test_a_tag_is_resolved_when_it_is_deployed_and_only_then(site: Site, vendor: Vendor) -> None:
+    first = vendor.publish("1.4", "first")
+    entry = {"name": NAME, "image": f"{REPOSITORY}:1.4", "command": ["sleep", "infinity"], "drain_seconds": 1}
+    added = {"services": "{{ topology_order_services + [tagged] }}", "tagged": entry | {"memory_mb": 64}}
+    variables_file(site).write_text(json.dumps(added), encoding="utf-8")
+    converge()
+    assert running(site) == {first}
+    record = json.loads((site.lab.state / service_numbers.FILE).read_bytes())
+    (number,) = (number for number, name in record.items() if name == NAME)
+    assert f"10.89.{number}.1/" in site.ask(site.groups["app"][0], f"ip address show svc-{number}")
+
+    moved = vendor.publish("1.4", "moved")
+    assert converge() == set()
+    freehold("deploy", NAME, f"{REPOSITORY}:1.4", seconds=SECONDS)
+    assert running(site) == {moved}
+    assert first in freehold("history", NAME)
+
+    archive = vendor.folder / "own.tar"
+    digest = images.variant(vendor.base, archive, "own")
+    freehold("deploy", NAME, "own", f"--archive={archive}", seconds=SECONDS)
+    for image, file, message in (
+        (f"{REPOSITORY}:1.5", None, "Check its name"),
+        ("acme/shop:1.4", None, "REGISTRY/REPOSITORY:TAG"),
+        ("own", variables_file(site), "podman save"),
+    ):
+        status, printed = deploys.run(NAME, image, file)
+        assert status != 0
+        assert message in printed, deploys.complaint(printed)
+    assert running(site) == {f"own@{digest}"}
