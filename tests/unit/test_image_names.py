@@ -48,5 +48,3 @@ def test_only_the_variant_of_the_hosts_is_chosen() -> None:
     assert image_names._variant("shop", index, ["x86_64", "aarch64"]).startswith("sha256:")
     with pytest.raises(UserError, match="not built for riscv64, only for amd64, arm64"):
         image_names._variant("shop", index, ["riscv64"])
-
-

@@ -19,7 +19,7 @@ module: image_digests
 short_description: Find the digests of images that are named by a tag or by an archive
 description:
   - Runs on the controller, with its logins at other registries, and changes nothing.
-  - Returns C(images), REPOSITORY@DIGEST for each name, and C(sources), which M(freehold.platform.registry_images) takes.
+  - Returns C(images), REPOSITORY@DIGEST for each name, and C(sources) for M(freehold.platform.registry_images).
 options:
   services: {description: "Each with C(name), C(image) and C(archive).", type: list, elements: dict, required: true}
   machines: {description: Architecture of each host that will run them., type: list, elements: str, required: true}

@@ -139,7 +139,7 @@ def push(module: AnsibleModule, folder: str, image: str, source: str) -> None:
     command += [source if source.startswith("docker://") else f"oci-archive:{source}"]
     command += [f"docker://{registry}/{name}:{tag}"]
     # The registry's firewall accepts the controller, not the user's proxy.
-    direct = os.environ.get("NO_PROXY") or os.environ.get("no_proxy", "")  # noqa: SIM112
+    direct = os.environ.get("NO_PROXY") or os.environ.get("no_proxy", "")
     env = {**os.environ, "NO_PROXY": f"{registry},{direct}"}
     try:
         done = subprocess.run(
