@@ -169,6 +169,12 @@ class Units:
         networks = {Path(path).stem.removeprefix("svc-") for path in glob.glob(f"{NETWORKS}/svc-*.json")}
         return networks | {Path(path).name for path in glob.glob(f"{HOME}/*/")}
 
+    @staticmethod
+    def has_moved(service: Service) -> bool:
+        """Return whether the service's network on this host is that of another number."""
+        file = Path(NETWORKS, f"svc-{service.name}.json")
+        return file.exists() and json.loads(file.read_bytes())["subnets"][0]["subnet"] != f"{service.network}.0/24"
+
     def forget(self, name: str) -> None:
         """Remove the units, the network, the settings and the secrets of a service that no longer runs.
 

@@ -28,8 +28,8 @@ DOCUMENTATION = r"""
 module: service_replicas
 short_description: Run the replicas of this host's services
 description:
-  - C(retired) stops surplus replicas, each after its last request. If a service was removed, it stops all its replicas
-    and deletes its network, settings and secrets. Run it before the units are removed.
+  - C(retired) stops surplus replicas, each after its last request. If a service was removed or has a new number, it
+    stops all its replicas and deletes its network, settings and secrets. Run it before the units are removed.
   - C(running) starts missing replicas and waits until they are ready. It does not touch running ones, but returns the
     services whose replicas run with older files than the host has. For a service without a record, it first runs the
     one-off container, and records the service when its replicas are ready.
@@ -201,11 +201,13 @@ class Host:
         return [unit for unit in (service.unit(r) for r in range(1, service.replicas + 1)) if unit in started]
 
     def _retire(self) -> None:
-        wanted = self._wanted()
+        # A network cannot change while containers use it. So a service with a new number starts like a new one.
+        staying = {service.name for service in self._services if not self._units.has_moved(service)}
+        wanted = [unit for unit, (service, _) in self._wanted().items() if service.name in staying]
         surplus = [unit for unit in self._units.alive() if unit not in wanted]
         if surplus and self._do(f"stopped {', '.join(surplus)}"):
             stop_after_last_request(self._units, self._proxy, self._services, surplus)
-        for name in sorted(self._units.known() - {service.name for service in self._services}):
+        for name in sorted(self._units.known() - staying):
             if self._do(f"removed the service {name}"):
                 self._units.forget(name)
 
