@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import time
+from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 
@@ -38,6 +39,14 @@ def carried(site: Site, rate: float) -> float:
     return rate
 
 
+def slow_at(load: Load) -> dict[str, int]:
+    """Return the ten periods of ten seconds with the most slow answers, by their time of day in UTC."""
+    offset = time.time() - time.monotonic()
+    ends = (attempt.ended + offset for attempt in load.attempts if attempt.seconds * 1000 >= P99_MS)
+    periods = Counter(time.strftime("%H:%M:%S", time.gmtime(end - end % 10)) for end in ends)
+    return dict(sorted(periods.most_common(10)))
+
+
 @pytest.fixture
 def drill(site: Site, mixed_rate: float) -> Drill:
     """Return what sends requests while a block works. None may fail, and the platform must be whole afterwards."""
@@ -67,6 +76,7 @@ def drill(site: Site, mixed_rate: float) -> Drill:
             "p99_ms": load.quantile_ms(0.99),
             "calm_p99_ms": calm_ms,
             "slowest_ms": load.quantile_ms(1),
+            "slow_at": slow_at(load),
             "seconds_without_writes": round(ledger.outcome(site, load.name).longest_gap_seconds, 1),
         }
         known = json.loads(REPORT.read_text(encoding="utf-8")) if REPORT.exists() else {}
