@@ -49,7 +49,9 @@ class SharedState:
         if not newest or (newest["version"] <= self._record()["version"] and {KEY, AUTHORITIES} <= own.keys()):
             return []
         theirs = newest["files"]
-        changed = [name for name in FILES if own.get(name) != theirs.get(name)]
+        # Earlier versions of Freehold leave the numbers out of their copy.
+        names = [name for name in FILES if name in theirs or name != service_numbers.FILE]
+        changed = [name for name in names if own.get(name) != theirs.get(name)]
         is_known = _digest(own) == self._record()["digest"]
         kept = self.folder / "before-sharing" / time.strftime("%Y-%m-%dT%H%M%S")
         for name in changed:

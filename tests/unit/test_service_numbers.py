@@ -68,3 +68,6 @@ def test_a_second_controller_and_a_backup_get_the_record(tmp_path: Path) -> None
     second.take([first.copy()])
     assert converge(second.folder, c=None, b=None) == {"c": 103, "b": 102}
     assert FILE in controller_state.collect(second.folder, first.folder, [])["state"]
+    earlier = {"version": 1 << 40, "files": {shared_state.KEY: "a2V5", shared_state.AUTHORITIES: "Y2E="}}
+    assert second.take([controller_state.encrypt(earlier, "passphrase")])
+    assert converge(second.folder, c=None) == {"c": 103}
