@@ -54,17 +54,18 @@
               {{ __deploy_hosts | join(', ') }}. Leave canary out.
 
     - name: Find the digest of the image
-      when: image is not freehold.platform.pinned
+      when: __deploy_asked is freehold.platform.to_look_up
       block:
         - name: Ask the hosts for their architecture
           ansible.builtin.setup:
             gather_subset: ["!all", "!min", platform]
-          when: inventory_hostname in __deploy_hosts
+          when: "'app' in group_names"
 
         - name: Ask the archive or the registry
           freehold.platform.image_digests:
             services: ["{{ __deploy_asked }}"]
-            machines: "{{ __deploy_hosts | map('extract', hostvars, ['ansible_facts', 'architecture']) }}"
+            machines: >-
+              {{ groups['app'] | map('extract', hostvars, ['ansible_facts', 'architecture']) | map('default', '') }}
           register: __deploy_resolved
           run_once: true  # noqa: run-once[task]
 

@@ -38,6 +38,12 @@ def is_pinned(image: object) -> bool:
     return PINNED.fullmatch(str(image)) is not None
 
 
+def needs_lookup(image: object, archive: object = "") -> bool:
+    """Return whether `resolve` must find the image's digest or its source."""
+    parts = NAME.fullmatch(str(image))
+    return bool(parts and (not is_pinned(image) or (parts["registry"] and not archive)))
+
+
 def is_usable(image: object, archive: object = "") -> bool:
     """Return whether the name says where the image is. A guessed registry could have a stranger's image."""
     parts = NAME.fullmatch(str(image))
@@ -46,6 +52,8 @@ def is_usable(image: object, archive: object = "") -> bool:
 
 def resolve(image: str, archive: str, machines: Collection[str]) -> Resolved:
     """Return the image with its digest. If all `machines` have one architecture, only its variant is chosen.
+
+    An empty text stands for a machine whose architecture is unknown.
 
     Raises:
         UserError: the archive or the registry does not have such an image.
@@ -57,6 +65,8 @@ def resolve(image: str, archive: str, machines: Collection[str]) -> Resolved:
     repository = "/".join(filter(None, (registry.replace(":", "-"), path)))
     if archive:
         return Resolved(f"{repository}@{parts['digest'] or _digest(_manifest(f'oci-archive:{archive}'))}", archive)
+    if is_pinned(image):  # the platform's registries may have it, and then the other one is not asked
+        return Resolved(image, f"docker://{image}")
     place = f"docker://{registry}/{path}"
     manifest = _manifest(f"{place}@{parts['digest']}" if parts["digest"] else f"{place}:{parts['tag'] or 'latest'}")
     digest = _variant(image, manifest, machines)
@@ -71,9 +81,9 @@ def _variant(image: str, manifest: bytes, machines: Collection[str]) -> str:
         if one.get("platform", {}).get("os") == "linux"
     }
     wanted = sorted({ARCHITECTURES.get(machine, machine) for machine in machines})
-    if offered and (missing := [name for name in wanted if name not in offered]):
+    if offered and (missing := [name for name in wanted if name and name not in offered]):
         raise UserError(f"{image} is not built for {', '.join(missing)}, only for {', '.join(sorted(offered))}.")
-    return str(offered[wanted[0]]) if offered and len(wanted) == 1 else _digest(manifest)
+    return str(offered[wanted[0]]) if len(wanted) == 1 and wanted[0] in offered else _digest(manifest)
 
 
 def _digest(manifest: bytes) -> str:

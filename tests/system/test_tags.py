@@ -14,7 +14,7 @@ import pytest
 from freehold import service_numbers
 from freehold.lab import hosts
 from freehold.lab.podman import podman
-from tests.support import deploys, images, watch
+from tests.support import deploys, images, people, watch
 from tests.support.commands import freehold
 from tests.support.needs import converge, variables_file
 from tests.support.site import Site
@@ -69,9 +69,9 @@ def vendor(site: Site, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Itera
         variables_file(site).unlink(missing_ok=True)
 
 
-def running(site: Site) -> set[str]:
+def running(site: Site, name: str = NAME) -> set[str]:
     """Return the images of the replicas, without the platform's registry."""
-    said = site.ask_all(site.groups["app"], f"sudo podman inspect --format '{{{{.ImageName}}}}' {NAME}-1")
+    said = site.ask_all(site.groups["app"], f"sudo podman inspect --format '{{{{.ImageName}}}}' {name}-1")
     return {str(one).strip().partition("/")[2] for one in said.values()}
 
 
@@ -104,3 +104,18 @@ def test_a_tag_is_resolved_when_it_is_deployed_and_only_then(site: Site, vendor:
         assert status != 0
         assert message in printed, deploys.complaint(printed)
     assert running(site) == {f"own@{digest}"}
+
+
+def test_a_digest_of_another_registry_and_a_number_that_changes(site: Site, vendor: Vendor) -> None:
+    image = vendor.publish("2", "pinned")
+    serve = ["python3", "-m", "http.server", "9000", "--directory", "/etc"]
+    entry = {"name": "pinned", "image": image, "command": serve, "port": 9000, "health": "/", "drain_seconds": 1}
+    entry |= {"memory_mb": 64, "routes": [{"path": "/apt/"}]}
+    for number in (60, 61):
+        added = {"services": "{{ topology_order_services + [pinned] }}", "pinned": entry | {"number": number}}
+        variables_file(site).write_text(json.dumps(added), encoding="utf-8")
+        converge()
+        assert running(site, "pinned") == {image}
+        with people.browser(site) as client:
+            watch.wait_for(lambda: [] if (answer := client.get("/apt/")).is_success else [answer.text])
+    assert "svc-60" not in site.ask(site.groups["app"][0], "ip address")

@@ -46,5 +46,6 @@ def test_only_the_variant_of_the_hosts_is_chosen() -> None:
     index = json.dumps({"manifests": listed}).encode()
     assert image_names._variant("shop", index, ["x86_64", "x86_64"]) == "linux/amd64"
     assert image_names._variant("shop", index, ["x86_64", "aarch64"]).startswith("sha256:")
+    assert image_names._variant("shop", index, ["x86_64", ""]).startswith("sha256:")
     with pytest.raises(UserError, match="not built for riscv64, only for amd64, arm64"):
         image_names._variant("shop", index, ["riscv64"])

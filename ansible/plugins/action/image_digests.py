@@ -22,7 +22,7 @@ description:
   - Returns C(images), REPOSITORY@DIGEST for each name, and C(sources) for M(freehold.platform.registry_images).
 options:
   services: {description: "Each with C(name), C(image) and C(archive).", type: list, elements: dict, required: true}
-  machines: {description: Architecture of each host that will run them., type: list, elements: str, required: true}
+  machines: {description: "Architecture of each app host, or empty.", type: list, elements: str, required: true}
 """
 
 

@@ -16,9 +16,14 @@ def with_usable_image(service: Mapping[str, Any]) -> bool:
     return image_names.is_usable(service["image"], service["archive"])
 
 
+def to_look_up(service: Mapping[str, Any]) -> bool:
+    """Return whether the digest or the source of the image must be found first."""
+    return image_names.needs_lookup(service["image"], service["archive"])
+
+
 class TestModule:
     """The tests of this file."""
 
     def tests(self) -> dict[str, Any]:
         """Return them by name."""
-        return {"pinned": image_names.is_pinned, "with_usable_image": with_usable_image}
+        return {"pinned": image_names.is_pinned, "with_usable_image": with_usable_image, "to_look_up": to_look_up}

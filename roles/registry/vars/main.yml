@@ -10,14 +10,12 @@ __registry_address: "{{ topology_addresses[__registry_host] }}:{{ topology_ports
 
 # Archives of the services' first images, by the image name in the inventory. deploy.yml sets the image that it deploys
 # instead, and the role service those whose digest it had to find.
-__registry_given: "{{ topology_services | selectattr('archive') | selectattr('image') }}"
-__registry_images: >-
-  {{ __registry_given | selectattr('image', 'freehold.platform.pinned') | items2dict('image', 'archive') }}
-__registry_missing: "{{ __registry_given | map(attribute='archive') | unique | reject('file') }}"
+__registry_given: "{{ topology_services | selectattr('archive') | selectattr('image', 'freehold.platform.pinned') }}"
+__registry_images: "{{ __registry_given | items2dict('image', 'archive') }}"
 
 __registry_rules:
-  - that: __registry_missing | length == 0
+  - that: __registry_images.values() | reject('file') | length == 0
     msg: >-
-      services: the archive {{ __registry_missing | join(', ') }} does not exist on the
+      services: the archive {{ __registry_images.values() | reject('file') | join(', ') }} does not exist on the
       controller. Set `archive` to the path of an OCI archive (docs/tutorials/your-own-service.md). In the lab,
       `make up` builds the order service's.

@@ -10,7 +10,7 @@
     record: "{{ __service_record }}"
   register: __service_recorded
 
-- name: Find the images of new services that name no digest
+- name: Find the images of new services
   ansible.builtin.include_tasks: first_images.yml
   when: __service_unresolved | length > 0
 

@@ -6,7 +6,8 @@
     - name: Find the digests of the images
       freehold.platform.image_digests:
         services: "{{ __service_unresolved }}"
-        machines: "{{ ansible_play_hosts | map('extract', hostvars, ['ansible_facts', 'architecture']) }}"
+        machines: >-
+          {{ groups['app'] | map('extract', hostvars, ['ansible_facts', 'architecture']) | map('default', '') }}
       register: __service_first
 
     - name: Push them to each registry
@@ -17,5 +18,5 @@
       vars:
         __registry_images: "{{ __service_first.sources }}"
         __registry_host: "{{ __service_pushed_to }}"
-      loop: "{{ groups['registry'] }}"
+      loop: "{{ __service_registries }}"
       loop_control: {loop_var: __service_pushed_to}

@@ -37,11 +37,16 @@ __service_record:
 # The user that the history of the record shows for each change.
 __service_by: "{{ lookup('ansible.builtin.env', 'SUDO_USER') or lookup('ansible.builtin.pipe', 'id -un') }}"
 
-# The services of all hosts that have never run, and whose image has no digest yet.
+# The services of all hosts that have never run, and whose image must be found first. A host that
+# did not answer has no record.
 __service_unresolved: >-
-  {{ __service_all | selectattr('image') | rejectattr('image', 'freehold.platform.pinned')
+  {{ __service_all | select('freehold.platform.to_look_up')
      | selectattr('name', 'in', ansible_play_hosts | map('extract', hostvars, ['__service_recorded', 'unrecorded'])
-                                | flatten) }}
+                                | select('defined') | flatten) }}
+# With --limit, only the registries within it, if it has any.
+__service_registries: >-
+  {{ groups['registry'] | intersect(query('ansible.builtin.inventory_hostnames', ansible_limit | default('all'))) | sort
+     or groups['registry'] }}
 # The images in the services' files. deploy.yml overrides this for the service that it deploys.
 __service_images: "{{ __service_recorded.images | combine(__service_first.images | default({})) }}"
 __service_pre_deploy_images: "{{ __service_images }}"
