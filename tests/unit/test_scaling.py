@@ -828,3 +828,10 @@ def test_a_policy_begins_with_as_many_hosts_as_there_are(present: int, begins: l
     around = Around(0, present, [])
     assert told_of_hosts(around)["tiers"] == {}
     assert around.recorded == begins
+
+
+def test_replicas_of_a_service_with_a_zero_in_its_name() -> None:
+    host = sys.modules["service_host"]
+    shown = "\n\n".join(f"Id=svc-{unit}.service\nActiveState=active" for unit in ("web10@2", "web1@1"))
+    service = host.Service("web10", "web", "10.89.7", 1, 80, "/", 1, "", pre_deploy=False)
+    assert host.Units(lambda _: (0, shown, "")).alive_of(service) == [2]

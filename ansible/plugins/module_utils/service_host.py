@@ -157,7 +157,7 @@ class Units:
 
     def alive_of(self, service: Service) -> list[int]:
         """Return which replicas of a service run, or will be started again."""
-        prefix, suffix = service.unit(0).split("0")
+        prefix, suffix = service.unit(0).rsplit("0", 1)
         return [
             int(unit.removeprefix(prefix).removesuffix(suffix))
             for unit in self.alive()
