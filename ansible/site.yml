@@ -16,10 +16,10 @@
   gather_subset: ["!all", "!min", distribution, dns, hardware, platform, virtual]
   pre_tasks:
     - name: Compute the variables that all roles share
-      ansible.builtin.include_role:
+      ansible.builtin.import_role:
         name: topology
         tasks_from: shared
-        apply: {run_once: true}
+      run_once: true  # noqa: run-once[task]
 
     - name: Mount the host's volumes on AWS before a role writes to them
       ansible.builtin.include_role:
