@@ -345,6 +345,42 @@ def _ssh(inventory: str, host: str, words: tuple[str, ...]) -> None:
 
 
 @freehold.command(
+    "shell",
+    panel=OPERATE,
+    params=[
+        Argument(["service"], envvar="SERVICE", example="hello", help="Service whose replica to enter."),
+        Argument(
+            ["words"],
+            envvar="RUN",
+            type=CommandLine(),
+            nargs=-1,
+            metavar="[COMMAND]...",
+            example="ls /tmp",
+            is_usual=False,
+            help="Command to run there instead of a shell.",
+        ),
+        Option(
+            ["--host"],
+            envvar="HOST",
+            default="",
+            example="node1",
+            is_usual=False,
+            help="App host to use. The default is the first one with a replica.",
+        ),
+        INVENTORY,
+    ],
+)
+def _shell(inventory: str, service: str, host: str, words: tuple[str, ...]) -> int:
+    """Open a shell in a replica of a service, or run a command there.
+
+    Put options of that command behind `--`. The exit status is the command's.
+    """
+    from freehold import remote
+
+    return remote.shell(inventory, service, host, words)
+
+
+@freehold.command(
     "deploy",
     panel=OPERATE,
     params=[

@@ -1,18 +1,21 @@
-"""Log in to a host, or run a command there."""
+"""Log in to a host or to a replica, or run a command there."""
 
 from __future__ import annotations
 
 import os
+import re
 import shlex
 import subprocess
+import sys
 from typing import NoReturn
 
 from freehold import playbooks
-from freehold.errors import NoAnswerError, WrongValueError
+from freehold.errors import NoAnswerError, UserError, WrongValueError
 from freehold.progress import notes
 
 WORKER = "orders-worker-1"
 NOT_REACHED = 255  # as ssh ends if it cannot log in
+ANY_SHELL = ("sh", "-c", "command -v bash >/dev/null && exec bash || exec sh")
 
 
 def _log_ins(inventory: str, host: str) -> dict[str, list[str]]:
@@ -31,12 +34,44 @@ def log_in(inventory: str, host: str, command: tuple[str, ...]) -> NoReturn:
     os.execvp("ssh", [*found[host], *command])  # noqa: S606
 
 
+def _command(words: tuple[str, ...]) -> list[str]:
+    """Return the words of a command. make gives all of them as one."""
+    try:
+        return shlex.split(words[0]) if len(words) == 1 else list(words)
+    except ValueError as error:
+        raise WrongValueError("words", f"must close each quote (it is {words[0]})") from error
+
+
+def shell(inventory: str, service: str, host: str, words: tuple[str, ...]) -> int:
+    """Run a shell or a command in the first replica that runs, and return its exit status.
+
+    Raises:
+        UserError: no replica runs.
+        NoAnswerError: no host answers.
+    """
+    command, running, answered = _command(words) or ANY_SHELL, set[str](), False
+    for ssh, *login in (_log_ins(inventory, host) if host else playbooks.log_ins(inventory, "app")).values():
+        ask = [ssh, "-n", "-o", "ConnectTimeout=10", *login, "sudo podman ps --format '{{.Names}}'"]
+        listed = subprocess.run(ask, capture_output=True, text=True, check=False)
+        answered |= listed.returncode != NOT_REACHED
+        replicas = {found[1]: found[0] for found in re.finditer(r"^(\S+)-[1-9]$", listed.stdout, re.MULTILINE)}
+        if service in replicas:
+            is_person = sys.stdin.isatty() and sys.stdout.isatty()
+            enter = ["sudo", "podman", "exec", "--interactive", *["--tty"] * is_person, "--", replicas[service]]
+            remote = shlex.join([*enter, *command])
+            return subprocess.run([ssh, *["-t"] * is_person, *login, remote], check=False).returncode
+        running |= replicas.keys()
+    if not answered:
+        raise NoAnswerError("No host answers over SSH. `freehold status` shows the hosts.")
+    raise UserError(f"No replica of {service} runs. These services run: {', '.join(sorted(running)) or 'none'}.")
+
+
 def orders(inventory: str, host: str, words: tuple[str, ...]) -> int:
     """Run a command of the order service on the first host that answers, and return its exit status.
 
     Raises NoAnswerError where no host answers.
     """
-    command = shlex.join(shlex.split(words[0]) if len(words) == 1 else words)
+    command = shlex.join(_command(words))
     commands = _log_ins(inventory, host) if host else playbooks.log_ins(inventory, "app")
     for name, log_in_command in commands.items():
         remote = f"sudo podman exec --interactive {WORKER} orders {command}"

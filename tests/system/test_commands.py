@@ -8,6 +8,8 @@ import shlex
 import subprocess
 import time
 
+import pytest
+
 from freehold.up import order_command
 from tests.support import ledger
 from tests.support.commands import freehold
@@ -33,6 +35,17 @@ def test_ssh_logs_in_to_the_host_that_is_named(site: Site) -> None:
     """Also where nobody sits at a terminal."""
     host = site.groups["data"][0]
     assert freehold("ssh", host, stdin="hostname").splitlines()[-1] == host
+
+
+def test_shell_enters_a_replica(site: Site) -> None:
+    """With its secrets. The words of a command arrive as they are."""
+    host, text = site.groups["app"][-1], "$HOME; 'é' *"
+    said = freehold("shell", "orders-api", f"--host={host}", stdin="cat /proc/sys/kernel/hostname /run/secrets/ca.crt")
+    assert said.startswith(f"{host}-orders-api-")
+    assert "BEGIN CERTIFICATE" in said
+    assert freehold("shell", "orders-worker", "--", "printf", "--", text) == text
+    with pytest.raises(AssertionError, match=r"No replica of orders runs\. .*orders-api, orders-worker"):
+        freehold("shell", "orders")
 
 
 def test_status_names_every_host_and_who_leads_and_what_is_left_out(site: Site) -> None:
