@@ -211,8 +211,6 @@ service:
     says: ["services: `image` of orders-api must have the form REGISTRY/REPOSITORY:TAG", (it is orders:latest)]
   - change: {kind: worker, routes: [], health: "", port: 0}
     says: ["services: ports must be between 1 and 65535", Only a worker without `health` and `metrics` needs none]
-  - change: {health: ""}
-    says: ["services: `health` of orders-api must be a path"]
   - change: {secrets: [no_such_secret]}
     says: [the secret no_such_secret is unknown or empty]
   - vars: {orders_hmac_key: ""}

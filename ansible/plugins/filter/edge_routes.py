@@ -51,7 +51,7 @@ def edge_backends(services: list[dict[str, Any]]) -> list[dict[str, Any]]:
                     "name": name,
                     "service": str(service["name"]),
                     "group": str(service.get("hosts") or "app"),
-                    "health": str(service["health"]),
+                    "health": str(service["health"] or "/"),
                     "timeout_ms": _timeout(route),
                     "retries": _retries(route),
                     "retry_posts": bool(route.get("retry_posts")),

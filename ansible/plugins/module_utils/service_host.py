@@ -351,6 +351,9 @@ def is_ready(service: Service, replica: int) -> str:
     address = service.address(replica)
     try:
         with closing(http.client.HTTPConnection(address, service.port, timeout=HEALTH_TIMEOUT_SECONDS)) as line:
+            line.connect()
+            if not service.health:
+                return ""
             line.request("GET", service.health, headers={"Host": service.name})
             answer = line.getresponse()
             body = answer.read(500).decode(errors="replace").strip()
@@ -363,7 +366,7 @@ def wait_ready(units: Units, proxy: HostProxy, service: Service, replica: int, s
     """Wait until a replica is ready and, for a web service, healthy in the host proxy; else raise FailedError."""
     give_up = time.monotonic() + seconds
     while True:
-        if service.health:
+        if service.health or service.is_web:
             problem = is_ready(service, replica)
         else:
             is_steady = units.running_seconds(service.unit(replica)) >= STEADY_SECONDS
@@ -372,7 +375,9 @@ def wait_ready(units: Units, proxy: HostProxy, service: Service, replica: int, s
             server = proxy.servers(service).get(replica)
             if server is None:
                 raise FailedError(f"the host proxy has no server for replica {replica} of {service.name}")
-            if not server["status"].startswith(("UP", "DRAIN")) or not server["check_status"].startswith("L7OK"):
+            if not server["status"].startswith(("UP", "DRAIN")) or not server["check_status"].startswith(
+                ("L4OK", "L7OK")
+            ):
                 problem = f"the host proxy sees replica {replica} as {server['status']} ({server['check_status']})"
         if not problem:
             return

@@ -77,8 +77,10 @@ __service_numbers: "{{ __service_all | map(attribute='number') }}"
 __service_names: "{{ services | map(attribute='name') }}"
 __service_webs: "{{ __service_all | selectattr('kind', 'eq', 'web') }}"
 __service_workers: "{{ __service_all | rejectattr('kind', 'eq', 'web') }}"
-__service_checked: "{{ __service_webs + __service_workers | selectattr('health') }}"
-__service_listening: "{{ __service_checked + __service_workers | rejectattr('health') | selectattr('metrics') }}"
+__service_checked: "{{ __service_all | selectattr('health') }}"
+__service_listening: >-
+  {{ __service_webs + __service_workers | selectattr('health')
+     + __service_workers | rejectattr('health') | selectattr('metrics') }}
 __service_bad_images: "{{ __service_all | selectattr('image') | reject('freehold.platform.with_usable_image') }}"
 __service_empty_secrets: >-
   {{ __service_secret_names | zip(__service_secret_values | map('string') | map('length')) | selectattr(1, 'eq', 0)

@@ -999,8 +999,8 @@ argument_specs:
             default: 0
           health:
             description: >-
-              Path that answers 200 while a replica can take requests. A worker without one is ready when it has run for
-              five seconds.
+              Path that answers 200 while a replica can take requests. Without one, a web service is ready when its port
+              is open, and a worker when it has run for five seconds.
             type: str
             default: ''
           metrics:
