@@ -211,6 +211,11 @@ service:
     says: ["services: `image` of orders-api must have the form REGISTRY/REPOSITORY:TAG", (it is orders:latest)]
   - change: {kind: worker, routes: [], health: "", port: 0}
     says: ["services: ports must be between 1 and 65535", Only a worker without `health` and `metrics` needs none]
+  - change: {writable: [/var/../proc], aliases: {postgres: [db]}, settings: {DB: "{needs.postgres.host}"}}
+    says:
+      - "`writable` of orders-api must list folders"
+      - "`aliases` of orders-api must be for postgres or valkey of its `needs`"
+      - the setting DB of orders-api has {needs.postgres.host}
   - change: {secrets: [no_such_secret]}
     says: [the secret no_such_secret is unknown or empty]
   - vars: {orders_hmac_key: ""}

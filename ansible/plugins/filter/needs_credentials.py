@@ -14,6 +14,7 @@ from urllib.parse import urlsplit
 
 from ansible_collections.freehold.platform.plugins.filter.external import servers
 from ansible_collections.freehold.platform.plugins.filter.needs import OWNER, callbacks
+from ansible_collections.freehold.platform.plugins.filter.needs_placeholders import PLACEHOLDER, filled_settings
 from ansible_collections.freehold.platform.plugins.filter.rotation import Rotation, login_name, with_spares
 
 SECRET = "needs_secret"  # noqa: S105  (the name of a variable)
@@ -185,12 +186,13 @@ def needs_given(services: Iterable[Mapping[str, Any]], inventory: Mapping[str, A
                 for kind, variables in _variables(service, platform, one_off=False).items()
                 for name in variables
                 for key in ("settings", "secrets", "pre_deploy_secrets")
-                if name in service[key]
+                if name in service[key] and not (key == "settings" and PLACEHOLDER.search(service[key][name]))
             ],
         }
         for container in ("replica", "one_off"):
             by_need = _variables(service, platform, one_off=container == "one_off").values()
             variables = trust | {name: value for each in by_need for name, value in each.items()}
+            variables |= filled_settings(service, variables)
             one[container] = {"variables": variables, "files": [name for name in AS_FILES if name in variables]}
         given[service["name"]] = one
     return given

@@ -6,11 +6,13 @@ from typing import Any
 
 
 def with_defaults(service: dict[str, Any]) -> dict[str, Any]:
-    """Return a service with the defaults that depend on its routes."""
+    """Return a service with these defaults."""
     routes = service["routes"]
     if isinstance(routes, list):  # otherwise refused later, with a better message
         routes = [{"path": "/", **route} if isinstance(route, dict) else route for route in routes]
-    return {"kind": "web" if routes else "worker", **service, "routes": routes}
+    optional: dict[str, Any] = {"entrypoint": [], "writable": [], "aliases": {}}
+    given = {key: value for key, value in service.items() if value is not None or key not in optional}
+    return {"kind": "web" if routes else "worker", **optional, **given, "routes": routes}
 
 
 class FilterModule:

@@ -105,8 +105,13 @@ __service_crowded: "{{ __service_scalings | freehold.platform.crowded_policies(g
 __service_behaviours: "{{ __service_scalings | map(attribute='up') + __service_scalings | map(attribute='down') }}"
 
 __service_clashes: "{{ __service_given.values() | map(attribute='clashes') | flatten }}"
+__service_problems: >-
+  {{ __service_all | map('freehold.platform.container_problems') | flatten
+     + __service_all | map('freehold.platform.placeholder_problems') | flatten }}
 
 __service_rules:
+  - that: __service_problems | length == 0
+    msg: "services: {{ __service_problems | join('. ') }}."
   # deploy.yml does not run the role base, which checks this for site.yml.
   - that: topology_needs.problems | length == 0
     msg: "services: {{ topology_needs.problems | join('. ') }}."

@@ -1137,6 +1137,20 @@ argument_specs:
             type: list
             elements: str
             default: []
+          entrypoint:
+            description: Entry point instead of the image's own. The image's command is then not used either.
+            type: list
+            elements: str
+            default: []
+          writable:
+            description: Folders in which a container can write, next to /tmp. Each holds 64 MB, until it stops.
+            type: list
+            elements: str
+            default: []
+          aliases:
+            description: Host names under which containers reach the needs postgres and valkey, on their usual ports.
+            type: dict
+            default: {}
           pre_deploy:
             description: Command that runs once before each deploy, for example a migration.
             type: list

@@ -1,0 +1,62 @@
+"""What an entry of `services` changes about its containers, so that an image runs as it was built."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from typing import Any
+
+# With an alias, the usual port of a need leads to this one of `topology_ports`.
+USUAL_PORTS = {"postgres": (5432, "postgres_read_write"), "valkey": (6379, "valkey_out")}
+HOST_NAME = r"(?!localhost$)[A-Za-z0-9][A-Za-z0-9_.-]{0,62}"
+FOLDER = r"(?!/(proc|sys|dev|run/secrets)(/|$))(/(?!\.+(/|$))[A-Za-z0-9_.+@-]+)+/?"
+TEMPORARY = "/tmp"  # noqa: S108  (in the container)
+TMPFS = "rw,nosuid,nodev,size=64m,mode=1777"
+FIRST_OPEN_PORT = 1024
+
+
+def container_problems(service: Mapping[str, Any]) -> list[str]:
+    """Return a message for each wrong value of `writable` and `aliases`."""
+    name, folders, aliases = service["name"], service["writable"], service["aliases"]
+    problems = []
+    if not _all_match(FOLDER, folders):
+        problems.append(
+            f"`writable` of {name} must list folders such as [/var/cache], outside of /proc, /sys, /dev and "
+            f"/run/secrets (it is {folders})"
+        )
+    if not isinstance(aliases, Mapping) or not all(_all_match(HOST_NAME, names) for names in aliases.values()):
+        return [*problems, f"`aliases` of {name} must list host names, such as {{postgres: [db]}} (it is {aliases})"]
+    own = [kind for kind, need in service["needs"].items() if not need.get("from") and not need.get("cluster")]
+    return problems + [
+        f"`aliases` of {name} must be for postgres or valkey of its `needs`, without `from` and `cluster` (it has {kind})"
+        for kind in aliases
+        if kind not in USUAL_PORTS or kind not in own
+    ]
+
+
+def _all_match(pattern: str, values: object) -> bool:
+    return isinstance(values, list) and all(re.fullmatch(pattern, str(value)) for value in values)
+
+
+def container_options(service: Mapping[str, Any]) -> list[str]:
+    """Return the options of `podman run`. The other words of `entrypoint` belong before the command."""
+    folders = sorted({folder.rstrip("/") for folder in service["writable"]} - {TEMPORARY})
+    return [
+        *(f"--entrypoint={program}" for program in service["entrypoint"][:1]),
+        *(f"--tmpfs={folder}:{TMPFS},tmpcopyup" for folder in folders),
+        *(f"--add-host={name}:{service['gateway']}" for names in service["aliases"].values() for name in names),
+        *(["--sysctl=net.ipv4.ip_unprivileged_port_start=0"] if 0 < int(service["port"]) < FIRST_OPEN_PORT else []),
+    ]
+
+
+def alias_ports(service: Mapping[str, Any], ports: Mapping[str, int]) -> list[list[int]]:
+    """Return the usual port of each need with an alias, and the port of the host proxy that it leads to."""
+    return [[usual, ports[own]] for kind, (usual, own) in USUAL_PORTS.items() if kind in service["aliases"]]
+
+
+class FilterModule:
+    """The filters of this file."""
+
+    def filters(self) -> dict[str, Any]:
+        """Return them by name."""
+        return {one.__name__: one for one in (container_problems, container_options, alias_ports)}
