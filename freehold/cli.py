@@ -222,11 +222,11 @@ def _preflight(inventory: str) -> None:
 def _converge(inventory: str) -> None:
     """Apply the inventory to all hosts.
 
-    Runs the playbooks validate.yml and site.yml.
+    Runs the playbooks validate.yml and site.yml, and deploy.yml for each service whose tag you have changed.
     """
     from freehold import up
 
-    up.play(inventory, "validate", "site")
+    up.converge(inventory)
 
 
 @freehold.command("down", panel=START, params=[INVENTORY])

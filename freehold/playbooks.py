@@ -15,7 +15,7 @@ from typing import Any
 import yaml
 
 from freehold import paths, ssh_command, state_folders
-from freehold.errors import UserError
+from freehold.errors import UserError, WrongValueError
 from freehold.progress import CommandError, Phase
 
 TASK = re.compile(r"^(?:TASK|RUNNING HANDLER) \[(.*)\] \**$")
@@ -185,6 +185,19 @@ def variables(
         if answer.get("failed"):
             raise InventoryError(f"inventories/{inventory}, {host}: {answer['msg']}")
     return {host: answer["msg"] for host, answer in answers.items()}
+
+
+def services(inventory: str) -> dict[str, dict[str, Any]]:
+    """Return the entries of the services with all their keys, by name."""
+    listed = next(iter(variables(inventory, "all[0]", "topology_services").values()))["topology_services"]
+    return {one["name"]: one for one in listed}
+
+
+def service(inventory: str, name: str) -> dict[str, Any]:
+    """Return the entry of a service that the user named."""
+    if name not in (known := services(inventory)):
+        raise WrongValueError("service", f"must be one of {', '.join(known)} (it is {name})")
+    return known[name]
 
 
 def answers(inventory: str, hosts: str, name: str, *arguments: str) -> dict[str, dict[str, Any]]:

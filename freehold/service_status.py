@@ -7,7 +7,7 @@ from dataclasses import asdict, dataclass, field
 from typing import Any
 
 from freehold import playbooks, status
-from freehold.errors import FAILED, NO_ANSWER, WrongValueError
+from freehold.errors import FAILED, NO_ANSWER
 from freehold.progress import console
 
 
@@ -85,13 +85,10 @@ def summarise(service: dict[str, Any], answers: status.Answers) -> ServiceStatus
 
 def show(inventory: str, name: str, *, as_json: bool) -> int:
     """Print the status of a service and return the exit status."""
-    listed = next(iter(playbooks.variables(inventory, "app[0]", "topology_services").values()))["topology_services"]
-    services = {one["name"]: one for one in listed}
-    if name not in services:
-        raise WrongValueError("service", f"must be one of {', '.join(services)} (it is {name})")
-    own = {kind: need["name"] for kind, need in services[name]["needs"].items() if "from" not in need}
+    service = playbooks.service(inventory, name)
+    own = {kind: need["name"] for kind, need in service["needs"].items() if "from" not in need}
     answers = status.ask(inventory, "service", name, *(f"{kind}:{need}" for kind, need in own.items()))
-    found = summarise(services[name], answers)
+    found = summarise(service, answers)
     if as_json:
         print(json.dumps({"healthy": not found.problems, **asdict(found)}, indent=2))
     else:

@@ -17,7 +17,7 @@ from functools import cache, cached_property
 from pathlib import Path
 from typing import Any
 
-from freehold import paths, playbooks, prerequisites, secrets
+from freehold import changed_images, paths, playbooks, prerequisites, secrets
 from freehold.command import hint
 from freehold.lab import Lab, lab_name
 from freehold.progress import CommandError, Phase, console, phase
@@ -42,6 +42,7 @@ class Run:
     phases: list[dict[str, str | float]] = field(default_factory=list)
     skipped: list[dict[str, str]] = field(default_factory=list)
     hosts: list[str] = field(default_factory=list)
+    deploys: list[changed_images.Deploy] = field(default_factory=list)
 
     @property
     def is_lab(self) -> bool:
@@ -160,6 +161,8 @@ def _site(run: Run, current: Phase) -> None:
         shutil.copyfile(run.state / "images.json", deployed)
     # Until the deploy: an image may not know the settings of the next one.
     deploying = list(ORDER_SERVICES) if run.deploys_shop and _images(run, "images") != _images(run, "deployed") else []
+    run.deploys = changed_images.due(run.inventory)
+    deploying += [name for deploy in run.deploys for name in deploy.services]
     more = ("-e", json.dumps({"service_deploying": deploying})) if deploying else ()
     recover = ("-e", "recover=true") if run.recovers else ()
     run.hosts = sorted(playbooks.run("site", run.inventory, current, run.log("site"), *more, *recover))
@@ -232,6 +235,21 @@ def play(inventory: str, *names: str, variables: Mapping[str, object] | None = N
     return recap
 
 
+def converge(inventory: str) -> None:
+    """Apply the inventory, and deploy the images that have changed in it."""
+    play(inventory, "validate")
+    deploys = changed_images.due(inventory)
+    waiting = [name for deploy in deploys for name in deploy.services]
+    play(inventory, "site", variables={"service_deploying": waiting} if waiting else None)
+    _deploy_changed(inventory, deploys)
+
+
+def _deploy_changed(inventory: str, deploys: list[changed_images.Deploy]) -> None:
+    for deploy in deploys:
+        console.print(f"Deploying {deploy.image} to {', '.join(deploy.services)}.", markup=False)
+        play(inventory, "deploy", variables=deploy.variables)
+
+
 def up(inventory: str, *, recover: bool = False) -> None:
     """Build or finish what the inventory describes, prove it, and say how to use it.
 
@@ -252,6 +270,7 @@ def up(inventory: str, *, recover: bool = False) -> None:
     run.phase("site", _site)
     if run.deploys_shop:
         run.phase("deploy", _deploy)
+    _deploy_changed(inventory, run.deploys)
     run.phase("smoke", _smoke if run.has_shop else _healthy)
     seconds = round(time.time() - started, 1)
     _report(run, seconds)

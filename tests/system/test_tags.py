@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from freehold import service_numbers
+from freehold import changed_images, service_numbers
 from freehold.lab import hosts
 from freehold.lab.podman import podman
 from tests.support import deploys, images, people, watch
@@ -92,6 +92,12 @@ def test_a_tag_is_resolved_when_it_is_deployed_and_only_then(site: Site, vendor:
     assert running(site) == {moved}
     assert first in freehold("history", NAME)
 
+    following = vendor.publish("1.6", "following")
+    added["tagged"] = entry | {"memory_mb": 64, "image": f"{REPOSITORY}:1.6"}
+    variables_file(site).write_text(json.dumps(added), encoding="utf-8")
+    freehold("converge", seconds=SECONDS)
+    assert running(site) == {following}
+
     archive = vendor.folder / "own.tar"
     digest = images.variant(vendor.base, archive, "own")
     freehold("deploy", NAME, "own", f"--archive={archive}", seconds=SECONDS)
@@ -104,6 +110,7 @@ def test_a_tag_is_resolved_when_it_is_deployed_and_only_then(site: Site, vendor:
         assert status != 0
         assert message in printed, deploys.complaint(printed)
     assert running(site) == {f"own@{digest}"}
+    assert changed_images.due(site.inventory) == []
 
 
 def test_a_digest_of_another_registry_and_a_number_that_changes(site: Site, vendor: Vendor) -> None:

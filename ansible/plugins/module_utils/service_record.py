@@ -15,6 +15,7 @@ SCALINGS = "/freehold/scaling/"
 SCALING = f"{SCALINGS}replicas/"
 HOSTS = f"{SCALINGS}hosts/"
 AWAY = f"{SCALINGS}away"
+DECLARED = "declared"
 TIMEOUT_SECONDS = 3
 
 ARGUMENTS: dict[str, Any] = {
@@ -112,9 +113,9 @@ class Etcd:
 class Record(Etcd):
     """The images and replicas of the services."""
 
-    def image(self, service: str) -> str:
-        """Return the image that a service runs; empty if none is recorded."""
-        answer = self.call("/v3/kv/range", {"key": encode(f"{PREFIX}{service}/image")})
+    def image(self, service: str, entry: str = "image") -> str:
+        """Return the image that a service runs, or the one that is DECLARED; empty if none is recorded."""
+        answer = self.call("/v3/kv/range", {"key": encode(f"{PREFIX}{service}/{entry}")})
         pairs = answer.get("kvs", [])
         return decode(pairs[0]["value"]) if pairs else ""
 
@@ -123,10 +124,17 @@ class Record(Etcd):
         entries = [json.loads(value) for value in self.below(f"{PREFIX}{service}/history/").values()]
         return sorted(entries, key=lambda entry: str(entry["at"]))
 
-    def images(self) -> dict[str, str]:
-        """Return the image of each service that was ever recorded, including removed services."""
+    def images(self, entry: str = "image") -> dict[str, str]:
+        """Return the image of each service that was ever recorded, including removed services.
+
+        With DECLARED, return the `image` of the inventory that was last applied instead.
+        """
         found = [(key.removeprefix(PREFIX).partition("/"), value) for key, value in self.below(PREFIX).items()]
-        return {name: value for (name, _, rest), value in found if rest == "image"}
+        return {name: value for (name, _, rest), value in found if rest == entry}
+
+    def declare(self, service: str, image: str) -> None:
+        """Record that this `image` of the inventory is applied."""
+        self._put_all({f"{PREFIX}{service}/{DECLARED}": image}, [])
 
     def write(self, service: str, image: str, by: str) -> bool:
         """Record an image, and add the change to the service's history; return whether the image changed."""

@@ -11,6 +11,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.freehold.platform.plugins.module_utils.service_host import remembered_spread
 from ansible_collections.freehold.platform.plugins.module_utils.service_record import (
     ARGUMENTS,
+    DECLARED,
     HOSTS,
     SCALING,
     ChangedMeanwhileError,
@@ -36,6 +37,7 @@ options:
     type: list
     elements: dict
     default: []
+  declared: {description: "For C(written), the inventory's C(image) by service, if it was deployed.", type: dict}
   tiers:
     description: Tiers to scale, each with C(name) and C(hosts).
     type: list
@@ -57,6 +59,8 @@ options:
 RETURN = r"""
 images: {description: Image of each service by name., type: dict, returned: always}
 unrecorded: {description: Services that have no record yet., type: list, returned: always}
+undeclared: {description: Services without a record of the inventory's C(image)., type: list, returned: for C(read)}
+declared: {description: The inventory's C(image) that each service got last., type: dict, returned: for C(listed)}
 reachable: {description: Whether etcd answered., type: bool, returned: always}
 replicas:
   description: Number of replicas on all hosts together, for each service whose number was ever changed.
@@ -90,6 +94,7 @@ def read(module: AnsibleModule) -> None:
     services: list[dict[str, Any]] = module.params["services"]
     record = Record(module.params["record"])
     images, unrecorded, reachable, why = {}, [], True, ""
+    undeclared = []
     try:
         spread = record.spread()
     except RecordUnreachableError as error:
@@ -99,6 +104,8 @@ def read(module: AnsibleModule) -> None:
         if reachable:
             try:
                 images[name] = record.image(name)
+                if service.get("image") and not record.image(name, DECLARED):
+                    undeclared.append(name)
             except RecordUnreachableError as error:
                 reachable, why = False, str(error)
         if not reachable:
@@ -117,7 +124,9 @@ def read(module: AnsibleModule) -> None:
             )
     if not reachable:
         module.warn(f"etcd does not answer, so the services keep the images that are configured on this host: {why}")
-    module.exit_json(changed=False, images=images, unrecorded=unrecorded, reachable=reachable, **spread)
+    module.exit_json(
+        changed=False, images=images, unrecorded=unrecorded, undeclared=undeclared, reachable=reachable, **spread
+    )
 
 
 def write(module: AnsibleModule) -> None:
@@ -129,6 +138,8 @@ def write(module: AnsibleModule) -> None:
             changed = any(record.image(name) != image for name, image in images.items())
         else:
             changed = bool([name for name, image in images.items() if record.write(name, image, module.params["by"])])
+            for name, image in module.params["declared"].items():
+                record.declare(name, image)
     except RecordUnreachableError as error:
         module.fail_json(msg=f"the images {images} were not recorded because etcd does not answer: {error}")
     module.exit_json(changed=changed, images=images, unrecorded=[], reachable=True)
@@ -160,11 +171,13 @@ def list_all(module: AnsibleModule) -> None:
     """Return the recorded image and history of each service."""
     record = Record(module.params["record"])
     try:
-        images = record.images()
+        images, declared = record.images(), record.images(DECLARED)
         histories = {name: record.history(name) for name in images}
     except RecordUnreachableError as error:
         module.fail_json(msg=f"the history of images is not available because etcd does not answer: {error}")
-    module.exit_json(changed=False, images=images, histories=histories, unrecorded=[], reachable=True)
+    module.exit_json(
+        changed=False, images=images, declared=declared, histories=histories, unrecorded=[], reachable=True
+    )
 
 
 def main() -> None:
@@ -173,6 +186,7 @@ def main() -> None:
         "state": {"type": "str", "choices": ["read", "written", "listed", "scaled"], "default": "read"},
         "by": {"type": "str", "default": ""},
         "services": {"type": "list", "elements": "dict", "default": []},
+        "declared": {"type": "dict", "default": {}},
         "tiers": {"type": "list", "elements": "dict", "default": []},
         "record": ARGUMENTS,
     }

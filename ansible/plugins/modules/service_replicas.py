@@ -49,6 +49,7 @@ options:
     required: true
   images: {description: Image of each service by name., type: dict, required: true}
   unrecorded: {description: Services that have no record., type: list, elements: str, default: []}
+  declared: {description: "For C(running), the inventory's C(image) to record, by service.", type: dict, default: {}}
   deploying:
     description: Services that will be deployed afterwards. C(running) does not return them as running with older files.
     type: list
@@ -187,9 +188,15 @@ class Host:
                 service, replica = wanted[unit]
                 wait_ready(self._units, self._proxy, service, replica, self._ready_seconds)
         self._take_requests()
+        self._record(first)
+
+    def _record(self, first: list[Service]) -> None:
+        platform = self._module.params["platform"]
+        record = Record(platform["record"])
+        for name, image in self._module.params["declared"].items():
+            if self._do(f"recorded the inventory's image of {name}"):
+                record.declare(name, image)
         if first and self._do(f"recorded {', '.join(service.name for service in first)}"):
-            platform = self._module.params["platform"]
-            record = Record(platform["record"])
             for service in first:
                 record.write_first(service.name, self._module.params["images"][service.name], platform["by"])
 
@@ -252,6 +259,7 @@ def main() -> None:
         "services": {"type": "list", "elements": "dict", "required": True},
         "images": {"type": "dict", "required": True},
         "unrecorded": {"type": "list", "elements": "str", "default": []},
+        "declared": {"type": "dict", "default": {}},
         "deploying": {"type": "list", "elements": "str", "default": []},
         "platform": {
             "type": "dict",

@@ -6,6 +6,8 @@
     services: "{{ __service_here }}"
     images: "{{ __service_images }}"
     unrecorded: "{{ __service_recorded.unrecorded }}"
+    declared: >-
+      {{ __service_all | selectattr('name', 'in', __service_recorded.undeclared) | items2dict('name', 'image') }}
     deploying: "{{ service_deploying }}"
     platform: "{{ __service_platform }}"
   # Every host may run `pre_deploy` here, and the migrations of many frameworks take no lock.

@@ -969,10 +969,15 @@ argument_specs:
             type: int
           image:
             description: >-
-              First image: REGISTRY/REPOSITORY:TAG, a name for the image in C(archive), or REPOSITORY@sha256:DIGEST in
+              Image: REGISTRY/REPOSITORY:TAG, a name for the image in C(archive), or REPOSITORY@sha256:DIGEST in
               the platform's registry. ansible/deploy.yml deploys and records later ones.
             type: str
             required: true
+          deploy_on_change:
+            description: >-
+              Whether C(freehold converge) deploys C(image) after you change it. The default is true, except for
+              REPOSITORY@sha256:DIGEST.
+            type: bool
           archive:
             description: >-
               OCI archive of that image on the controller. It is pushed to registries that lack the image. Leave it
