@@ -15,7 +15,7 @@ from pathlib import Path
 import rich_click as click
 from click.shell_completion import get_completion_class
 
-from freehold import backup_commands, image_names, maintenance_commands, paths
+from freehold import backup_commands, image_names, maintenance_commands, paths, secrets_command
 from freehold.command import Command, Commands, hint
 from freehold.errors import MISUSED, UserError
 from freehold.lab_commands import lab
@@ -164,42 +164,7 @@ def _prepare(inventory: str) -> None:
     up.prepare(inventory)
 
 
-@freehold.command(
-    "secrets",
-    panel=START,
-    params=[
-        Argument(
-            ["action"],
-            envvar="ACTION",
-            type=OneOf("action", lambda: ["rotate"]),
-            default="",
-            example="rotate",
-            is_usual=False,
-            help="`rotate` replaces the passwords and keys while users work. Run it again after an interruption.",
-        ),
-        Option(
-            ["--confirm"],
-            envvar="CONFIRM",
-            default="",
-            example="CODE",
-            is_usual=False,
-            help="Code of the new recovery sheet, which `rotate` writes first if the backups have a second place.",
-        ),
-        maintenance_commands.DOWNTIME,
-        INVENTORY,
-    ],
-)
-def _secrets(inventory: str, action: str, confirm: str, downtime: bool) -> None:
-    """Add missing secrets. For an inventory with a vault, print new ones for you to add."""
-    from freehold import rotation, secrets
-
-    if action:
-        rotation.rotate(inventory, confirm, downtime=downtime)
-    elif file := secrets.file(inventory):
-        made = secrets.generate(file)
-        notes.print(f"{paths.short(file)}: {', '.join(made) + ' added' if made else 'complete'}", markup=False)
-    else:
-        print(secrets.for_vault(inventory), end="")
+freehold.add_command(secrets_command.COMMAND)
 
 
 @freehold.command("validate", panel=START, params=[INVENTORY])

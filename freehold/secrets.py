@@ -33,9 +33,14 @@ def file(inventory: str) -> Path | None:
     return lab_of(source.parent, yaml.safe_load(source.read_text())).state / "secrets.yml"
 
 
+def random_text() -> str:
+    """Return a new password."""
+    return "".join(secrets.choice(CHARACTERS) for _ in range(LENGTH))
+
+
 def made_up() -> dict[str, str]:
     """Return a random value for every secret."""
-    return {name: "".join(secrets.choice(CHARACTERS) for _ in range(LENGTH)) for name in specs.secrets()}
+    return {name: random_text() for name in specs.secrets()}
 
 
 class _Literal(yaml.SafeDumper):

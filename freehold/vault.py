@@ -67,8 +67,8 @@ class Vault:
         if not self.file.is_file():
             raise UserError(f"{paths.short(self.file)} does not exist. It must have the secrets of the environment.")
         content = self.file.read_bytes()
-        self._is_encrypted = content.startswith(ENCRYPTED)
-        content = self._ansible("decrypt", content) if self._is_encrypted else content
+        self.is_encrypted = content.startswith(ENCRYPTED)
+        content = self._ansible("decrypt", content) if self.is_encrypted else content
         try:
             self._text = content.decode("utf-8-sig")
             self.values = _values(self._text)
@@ -92,7 +92,7 @@ class Vault:
                 f"{paths.short(self.file)} cannot be changed. Write each variable on a line of its own, as NAME: "
                 "VALUE, without anchors and without `...` at the end."
             ) from None
-        content = self._ansible("encrypt", text.encode()) if self._is_encrypted else text.encode()
+        content = self._ansible("encrypt", text.encode()) if self.is_encrypted else text.encode()
         # Ansible does not read hidden files.
         temporary = Path(self.file.parent, f".{self.file.name}.new")
         with os.fdopen(os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb") as opened:

@@ -9,6 +9,7 @@ import pytest
 from ansible_collections.freehold.platform.plugins.filter.needs import all_needs, needs_clashes, own_valkeys
 from ansible_collections.freehold.platform.plugins.filter.needs_credentials import needs_given, needs_users
 from ansible_collections.freehold.platform.plugins.filter.needs_options import with_needs
+from ansible_collections.freehold.platform.plugins.filter.service_defaults import with_defaults
 from ansible_collections.freehold.platform.plugins.filter.service_files import service_files
 
 from freehold import paths, rotation, specs
@@ -20,7 +21,9 @@ EVERYTHING: dict[str, Any] = {"postgres": {}, "valkey": {}, "rabbitmq": {}, "buc
 def service(name: str = "shop", **keys: object) -> dict[str, Any]:
     """Return a service as the role service sees it."""
     empty: dict[str, Any] = {key: [] for key in ("egress", "secrets", "pre_deploy", "pre_deploy_secrets", "routes")}
-    return with_needs({"name": name, "number": 7, "gateway": "10.89.7.1", "least": 1, "settings": {}, **empty, **keys})
+    limits = {"least": 1, "port": 0, "memory_mb": 64, "cpus": 1, "drain_seconds": 1}
+    entry = {"name": name, "number": 7, "gateway": "10.89.7.1", "settings": {}, **limits, **empty, **keys}
+    return with_needs(with_defaults(entry))
 
 
 def given(one: dict[str, Any], secret: str = "old", step: object = None, **external: object) -> dict[str, Any]:  # noqa: S107

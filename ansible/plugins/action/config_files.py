@@ -16,7 +16,7 @@ from ansible.plugins.action import ActionBase
 
 SOURCES = ("src", "copy", "module_utils", "content", "link")
 MODULE_UTILS = Path(__file__).resolve().parents[1] / "module_utils"
-KEYS = {*SOURCES, "dest", "owner", "group", "mode", "validate", "secret", "vars"}
+KEYS = {*SOURCES, "dest", "owner", "group", "mode", "validate", "secret", "audit", "vars"}
 
 
 class ActionModule(ActionBase):
@@ -67,6 +67,7 @@ class ActionModule(ActionBase):
             "group": entry.get("group", "root"),
             "mode": str(entry.get("mode", "0644")),
             "validate": entry.get("validate"),
+            "audit": str(entry.get("audit", "")),
             "secret": bool(entry.get("secret", False)),
         }
 

@@ -2,7 +2,14 @@
 
 from __future__ import annotations
 
+import sys
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from pathlib import Path
 from typing import Any
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
+from freehold.secret_versions import Secret, current
 
 QUADLETS = "/etc/containers/systemd/freehold"
 HOME = "/etc/freehold/services"
@@ -12,6 +19,50 @@ HOME = "/etc/freehold/services"
 # change its owners.
 SECRETS_GROUP = "1{number:03d}065536"
 SPARE_FOLDER = "secrets-rotation"
+ONE_OFF_FOLDER = "pre-deploy"
+
+
+@dataclass(frozen=True)
+class Credentials:
+    """What one kind of container gets: a folder of secrets, and a file of secret variables."""
+
+    folder: str
+    files: dict[str, str]
+    environment: str
+    variables: dict[str, str]
+
+    def entries(
+        self, service: Mapping[str, Any], authority: str, own: Mapping[str, Secret]
+    ) -> Iterator[dict[str, Any]]:
+        """Yield its files for config_files."""
+        readable = {"group": SECRETS_GROUP.format(number=service["number"]), "mode": "0440"}
+        yield {"content": authority, "dest": f"{self.folder}/ca.crt", **readable}
+        for name, value in self.files.items():
+            version = f" version={own[name].version}" if name in own else ""
+            audit = f"delivered service={service['name']} secret={name}{version}"
+            yield {"content": value, "dest": f"{self.folder}/{name}", "secret": True, "audit": audit, **readable}
+        if self.variables:
+            # A change of this file makes `pre_deploy` run, which it also must when it is added to an entry.
+            mark = "# No pre_deploy.\n" * (self.folder.endswith(ONE_OFF_FOLDER) and not service["pre_deploy"])
+            yield {"content": mark + _lines(self.variables), "dest": self.environment, "mode": "0600", "secret": True}
+
+
+def _lines(variables: Mapping[str, str]) -> str:
+    return "".join(f"{name}={value}\n" for name, value in sorted(variables.items()))
+
+
+def _credentials(
+    service: Mapping[str, Any], folder: str, secrets: Mapping[str, str], given: Mapping[str, Any] | None
+) -> Credentials:
+    home, one_off = f"{HOME}/{service['name']}", folder == ONE_OFF_FOLDER
+    files = {name: secrets[name] for name in service["secrets"] + service["pre_deploy_secrets"] * one_off}
+    variables = {}
+    if given:
+        got = given["one_off" if one_off else "replica"]
+        variables = dict(got["variables"])
+        files |= {name: variables[name] for name in got["files"]}
+        files |= {"external.crt": given["authorities"]} if given["authorities"] else {}
+    return Credentials(f"{home}/{folder}", files, f"{home}/needs{'-pre-deploy' * one_off}.env", variables)
 
 
 def service_files(
@@ -23,12 +74,13 @@ def service_files(
     *,
     step: str = "",
     needs: dict[str, dict[str, Any]] | None = None,
+    stored: Mapping[str, Any] | None = None,
 ) -> dict[str, list[Any]]:
     """Return `files`, `directories`, `purge` and `absent` for config_files.
 
     `images` and `pre_deploy_images` have the image of each service, `secrets` the value of each secret, both by name.
     `authority` is the certificate of the CA in PEM. `step` is that of a rotation of secrets. `needs` is the result of
-    `needs_given`.
+    `needs_given`, and `stored` the variable `service_secrets`.
     """
     # Replicas read their passwords for each connection, but their user's name only once. So while the name changes,
     # new replicas get another folder than those that still run.
@@ -38,57 +90,62 @@ def service_files(
     directories: list[dict[str, Any]] = [{"path": QUADLETS}, {"path": HOME}]
     purge = [QUADLETS]
     for service in services:
-        home, group = f"{HOME}/{service['name']}", SECRETS_GROUP.format(number=service["number"])
-        unit = f"{QUADLETS}/svc-{service['name']}"
-        settings = "".join(f"{name}={value}\n" for name, value in sorted(service["settings"].items()))
+        name = service["name"]
+        home, unit = f"{HOME}/{name}", f"{QUADLETS}/svc-{name}"
+        given, own = (needs or {}).get(name), current(stored or {}, name)
+        settings = _lines(service["settings"]).replace("{gateway}", service["gateway"])
         directories.append({"path": home})
-        first = len(files)
         files += [
             {"src": "service.network.j2", "dest": f"{unit}.network", "vars": {"service": service}},
-            {
-                "content": settings.replace("{gateway}", service["gateway"]),
-                "dest": f"{home}/settings.env",
-                "mode": "0640",
-            },
+            {"content": settings, "dest": f"{home}/settings.env", "mode": "0640"},
         ]
-        kinds = {used: (f"{unit}@.container", images, service["secrets"])}
-        if service["pre_deploy"]:
-            names = service["secrets"] + service["pre_deploy_secrets"]
-            kinds["pre-deploy"] = (f"{unit}-pre-deploy.container", pre_deploy_images, names)
-        for folder, (dest, refs, names) in kinds.items():
-            environment = f"{home}/needs{'-pre-deploy' * (folder != used)}.env"
-            values = {name: secrets[name] for name in names}
-            if given := (needs or {}).get(service["name"]):
-                got = given["replica" if folder == used else "one_off"]
-                values |= {name: got["variables"][name] for name in got["files"]}
-                values |= {"external.crt": given["authorities"]} if given["authorities"] else {}
-                lines = "".join(f"{name}={value}\n" for name, value in sorted(got["variables"].items()))
-                files.append({"content": lines, "dest": environment, "mode": "0600", "secret": True})
-            variables = {
+        shared = [f"{home}/settings.env"]
+        if variables := {key: one.value for key, one in own.items() if one.is_variable}:
+            shared.append(f"{home}/secrets.env")
+            files.append({"content": _lines(variables), "dest": shared[-1], "mode": "0600", "secret": True})
+        else:
+            absent.append(f"{home}/secrets.env")
+        for folder, end, image in ((used, "@", images[name]), (ONE_OFF_FOLDER, "-pre-deploy", pre_deploy_images[name])):
+            got = _credentials(service, folder, secrets, given)
+            got.files.update({key: one.value for key, one in own.items()})
+            container = {
                 "service": service,
-                "needs": given and {"file": environment, "names": given["names"], "bundle": given["bundle"]},
-                "image": refs[service["name"]],
-                "folder": f"{home}/{folder}",
+                "needs": given and {"file": got.environment, "names": given["names"], "bundle": given["bundle"]},
+                "environments": shared,
+                "image": image,
+                "folder": got.folder,
                 "number": f"1{service['number']:03d}",
                 "one_off": folder != used,
             }
-            purge.append(f"{home}/{folder}")
-            directories.append({"path": f"{home}/{folder}", "group": group, "mode": "0750"})
-            files.append({"src": "service.container.j2", "dest": dest, "vars": variables})
-            files.append({"content": authority, "dest": f"{home}/{folder}/ca.crt", "group": group, "mode": "0440"})
-            files += [
-                {"content": value, "dest": f"{home}/{folder}/{name}", "group": group, "mode": "0440", "secret": True}
-                for name, value in values.items()
-            ]
-        written = {file["dest"] for file in files[first:]}
-        absent += [path for path in (f"{home}/needs.env", f"{home}/needs-pre-deploy.env") if path not in written]
+            purge.append(got.folder)
+            absent += [] if got.variables else [got.environment]
+            group = SECRETS_GROUP.format(number=service["number"])
+            directories.append({"path": got.folder, "group": group, "mode": "0750"})
+            files += got.entries(service, authority, own)
+            if folder == used or service["pre_deploy"]:
+                files.append({"src": "service.container.j2", "dest": f"{unit}{end}.container", "vars": container})
         # After a reboot, systemd generates only instances that have a link. The other replicas follow the load and need
         # none.
         files += [
-            {"link": f"svc-{service['name']}@.container", "dest": f"{unit}@{replica}.container"}
+            {"link": f"svc-{name}@.container", "dest": f"{unit}@{replica}.container"}
             for replica in range(1, service["least"] + 1)
         ]
     return {"files": files, "directories": directories, "purge": purge, "absent": absent}
+
+
+def secret_clashes(services: list[dict[str, Any]], stored: Mapping[str, Any], needs: Mapping[str, Any]) -> list[str]:
+    """Return a message for each secret of `service_secrets` whose name its service uses for something else."""
+    found = []
+    for service in services:
+        places = {key: service[key] for key in ("settings", "secrets", "pre_deploy_secrets")}
+        places["needs"] = needs[service["name"]]["replica"]["variables"] if service["name"] in needs else {}
+        found += [
+            f"`freehold secrets` gives {service['name']} {name}, and so does its `{key}`"
+            for name in current(stored, service["name"])
+            for key, names in places.items()
+            if name in names
+        ]
+    return found
 
 
 def service_memory(services: list[dict[str, Any]]) -> int:
@@ -124,4 +181,4 @@ class FilterModule:
 
     def filters(self) -> dict[str, Any]:
         """Return them by name."""
-        return {one.__name__: one for one in (keeper_services, service_files, service_memory)}
+        return {one.__name__: one for one in (keeper_services, secret_clashes, service_files, service_memory)}

@@ -113,8 +113,7 @@ class Service:
         files = [
             f"{QUADLETS}/svc-{self.name}.network",
             f"{QUADLETS}/svc-{self.name}@.container",
-            f"{HOME}/{self.name}/settings.env",
-            *glob.glob(f"{HOME}/{self.name}/needs*.env"),
+            *glob.glob(f"{HOME}/{self.name}/*.env"),
             *glob.glob(f"{HOME}/{self.name}/secrets*/*"),
         ]
         return max((os.stat(path).st_mtime for path in files if os.path.exists(path)), default=0)

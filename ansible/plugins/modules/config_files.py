@@ -11,6 +11,7 @@ import os
 import pwd
 import shutil
 import stat
+import syslog
 import tempfile
 from typing import Any
 
@@ -33,7 +34,7 @@ options:
         symbolic link).
       - Except for C(link), an entry can also have C(owner) and C(group) (default root), C(mode) (default 0644),
         C(validate) (a command in which %s is the new file), C(secret) (never show the content in a diff) and C(vars)
-        (variables of this template only).
+        (variables of this template only). C(audit) is a line for the journal when the content changes.
     type: list
     elements: dict
   directories:
@@ -196,6 +197,10 @@ class Tree:
                         msg=f"{dest} was not changed, `{entry['validate']}` refuses it: {(err or out).strip()}"
                     )
             os.replace(temporary, dest)
+            if entry["audit"] and old != data:
+                syslog.openlog("freehold-audit")
+                syslog.syslog(syslog.LOG_NOTICE, f"freehold-audit {entry['audit']} file={dest}")
+                syslog.closelog()
         finally:
             if os.path.exists(temporary):
                 os.unlink(temporary)

@@ -2,4 +2,5 @@
 service_ready_seconds: 60
 service_announce_seconds: 2
 service_deploying: []
+service_secrets: {}
 needs_secret: ""

@@ -25,6 +25,12 @@ argument_specs:
         type: list
         elements: str
         default: []
+      service_secrets:
+        description: >-
+          The versions of each service's own secrets. C(freehold secrets set) keeps them in the vault. Do not set it
+          yourself.
+        type: dict
+        default: {}
       needs_secret:
         description: The passwords for the C(needs) of all services are derived from it (docs/reference/needs.md).
         type: str

@@ -1,5 +1,4 @@
 ---
-__service_home: /etc/freehold/services
 __service_registry: "registry.{{ topology_domain }}:{{ topology_ports.registry }}"
 __service_most_replicas: 9
 
@@ -56,7 +55,7 @@ __service_tree: >-
   {{ __service_here | freehold.platform.service_files(__service_images, __service_pre_deploy_images,
      dict(__service_secret_names | zip(__service_secret_values)),
      lookup('ansible.builtin.file', __service_authority, rstrip=false) if __service_authority is file else '',
-     step=topology_rotation.step | default(''), needs=__service_given) }}
+     step=topology_rotation.step | default(''), needs=__service_given, stored=service_secrets) }}
 # What the containers get for their needs, by the name of the service.
 __service_given: "{{ __service_here | freehold.platform.needs_given(__service_needs_from) }}"
 __service_needs_from:
@@ -104,7 +103,9 @@ __service_upside_down: "{{ __service_scalings | freehold.platform.narrow_policie
 __service_crowded: "{{ __service_scalings | freehold.platform.crowded_policies(groups, __service_most_replicas) }}"
 __service_behaviours: "{{ __service_scalings | map(attribute='up') + __service_scalings | map(attribute='down') }}"
 
-__service_clashes: "{{ __service_given.values() | map(attribute='clashes') | flatten }}"
+__service_clashes: >-
+  {{ __service_given.values() | map(attribute='clashes') | flatten
+     + __service_here | freehold.platform.secret_clashes(service_secrets, __service_given) }}
 __service_problems: >-
   {{ __service_all | map('freehold.platform.container_problems') | flatten
      + __service_all | map('freehold.platform.placeholder_problems') | flatten }}
