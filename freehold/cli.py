@@ -346,6 +346,43 @@ def _shell(inventory: str, service: str, host: str, words: tuple[str, ...]) -> i
 
 
 @freehold.command(
+    "run",
+    panel=OPERATE,
+    params=[
+        Argument(["service"], envvar="SERVICE", example="shop", help="Service whose image and settings to use."),
+        Argument(
+            ["words"],
+            envvar="RUN",
+            type=CommandLine(),
+            nargs=-1,
+            metavar="[COMMAND]...",
+            example="python manage.py migrate",
+            help="Command to run instead of a shell.",
+        ),
+        Option(
+            ["--schedule"],
+            envvar="SCHEDULE",
+            default="",
+            example="report",
+            is_usual=False,
+            help="Run this schedule of the service at once.",
+        ),
+        INVENTORY,
+    ],
+)
+def _run(inventory: str, service: str, schedule: str, words: tuple[str, ...]) -> int:
+    """Run a command in a new container of a service, as the owner of its database.
+
+    Put options of that command behind `--`. The exit status is the command's.
+    """
+    from freehold import remote
+
+    if words and schedule:
+        raise click.UsageError("Give a command or a schedule, not both.")
+    return remote.run(inventory, service, words, schedule)
+
+
+@freehold.command(
     "deploy",
     panel=OPERATE,
     params=[

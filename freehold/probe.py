@@ -319,6 +319,8 @@ def service(name: str, *needs: str) -> dict[str, Any]:
     for path in glob.glob(f"/etc/containers/systemd/freehold/svc-{name}@.container"):
         with open(path, encoding="utf-8") as file:
             answers["image"] = file.read().partition("\nImage=")[2].split()[0].partition("/")[2]
+    if glob.glob(f"/etc/systemd/system/svc-{name}.*.timer"):
+        answers["schedules"] = tell(lambda: json.loads(run("/usr/local/lib/freehold/replicas/jobs.py", "list", name)))
     named = dict(need.split(":") for need in needs)
     if "postgres" in named and os.path.exists(PATRONI):
         answers["postgres"] = tell(database, named["postgres"])

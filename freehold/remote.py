@@ -15,6 +15,7 @@ from freehold.progress import notes
 
 WORKER = "orders-worker-1"
 NOT_REACHED = 255  # as ssh ends if it cannot log in
+JOBS = "/usr/local/lib/freehold/replicas/jobs.py"
 ANY_SHELL = ("sh", "-c", "command -v bash >/dev/null && exec bash || exec sh")
 
 
@@ -64,6 +65,28 @@ def shell(inventory: str, service: str, host: str, words: tuple[str, ...]) -> in
     if not answered:
         raise NoAnswerError("No host answers over SSH. `freehold status` shows the hosts.")
     raise UserError(f"No replica of {service} runs. These services run: {', '.join(sorted(running)) or 'none'}.")
+
+
+def run(inventory: str, service: str, words: tuple[str, ...], schedule: str) -> int:
+    """Run a shell, a command or a schedule in a new container, and return its exit status.
+
+    Raises:
+        UserError: no host can run it.
+    """
+    job = ["now", service, schedule] if schedule else ["run", service, *(_command(words) or ANY_SHELL)]
+    group, answered = playbooks.service(inventory, service)["hosts"], False
+    file = shlex.quote(f"/etc/freehold/services/{service}/owner.json")
+    is_ready = f"sudo test -e {file} -a ! -e /var/lib/freehold/update-unfinished"
+    for ssh, *login in playbooks.log_ins(inventory, group).values():
+        # A command whose connection breaks may have done its work, so it is never tried on a second host.
+        ask = [ssh, "-n", "-o", "ConnectTimeout=10", *login, is_ready]
+        if not (status := subprocess.run(ask, capture_output=True, check=False).returncode):
+            terminal = ["-t"] * (sys.stdin.isatty() and sys.stdout.isatty())
+            return subprocess.run([ssh, *terminal, *login, shlex.join(["sudo", JOBS, *job])], check=False).returncode
+        answered |= status != NOT_REACHED
+    if not answered:
+        raise NoAnswerError("No host answers over SSH. `freehold status` shows the hosts.")
+    raise UserError(f"The hosts do not have {service} yet, or are drained. Run `freehold converge` first.")
 
 
 def orders(inventory: str, host: str, words: tuple[str, ...]) -> int:

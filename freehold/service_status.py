@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import time
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
@@ -19,6 +20,7 @@ class ServiceStatus:
     images: list[str]
     replicas: dict[str, dict[str, str]]
     needs: dict[str, str] = field(default_factory=dict)
+    schedules: dict[str, str] = field(default_factory=dict)
     problems: list[str] = field(default_factory=list)
 
 
@@ -62,6 +64,12 @@ def _described(kind: str, need: dict[str, Any], answers: status.Answers) -> str:
     return {"postgres": _postgres, "valkey": _valkey, "rabbitmq": _rabbitmq}[kind](need, answers)
 
 
+def _last_run(run: dict[str, Any]) -> str:
+    if not run["due"]:
+        return "has not run yet"
+    return f"{run['result']} on {run['host']}, started {time.strftime('%Y-%m-%d %H:%M', time.gmtime(run['due']))} UTC"
+
+
 def summarise(service: dict[str, Any], answers: status.Answers) -> ServiceStatus:
     """Return the status that follows from an entry of `topology_services` and the answers of the hosts."""
     found = ServiceStatus(
@@ -80,6 +88,13 @@ def summarise(service: dict[str, Any], answers: status.Answers) -> ServiceStatus
     if not found.replicas and (service["replicas"] or service["scaling"]):
         found.problems.append("no replica runs")
     found.problems += [f"its {kind} does not answer" for kind, text in found.needs.items() if not text]
+    runs: dict[str, Any] = next(iter(_parts(answers, "schedules").values()), {})
+    for name in (one["name"] for one in service.get("schedules", [])):
+        found.schedules[name] = _last_run(runs[name]) if name in runs else "unknown"
+        if name not in runs:
+            found.problems.append(f"no host reports its schedule {name}")
+        elif runs[name]["failed"]:
+            found.problems.append(f"its schedule {name} has failed")
     return found
 
 
@@ -100,6 +115,8 @@ def show(inventory: str, name: str, *, as_json: bool) -> int:
         }
         for label, text in lines.items():
             console.print(f"{label:<9} {text or 'none'}", markup=False)
+        for schedule, text in found.schedules.items():
+            console.print(f"schedule  {schedule}: {text}", markup=False)
         for problem in found.problems:
             console.print(f"wrong: {problem}", markup=False)
     if all(one.get("problem") for one in answers.values()):

@@ -1,5 +1,9 @@
 ---
 # Gives all work of this host to the others.
+- name: Let the commands of services end
+  ansible.builtin.include_role: {name: service, tasks_from: drain}
+  when: "'app' in group_names"
+
 - name: Drain the edge
   ansible.builtin.include_role: {name: haproxy, tasks_from: drain}
   when: "'edge' in group_names"

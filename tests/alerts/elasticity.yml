@@ -230,3 +230,20 @@ tests:
     alert_rule_test:
       - {eval_time: 9m, alertname: HostsAtMost, exp_alerts: []}
       - {eval_time: 22m, alertname: HostsAtMost, exp_alerts: []}
+
+  - name: "ScheduleFails: once for all hosts, until a run works"
+    interval: 1m
+    input_series:
+      - {series: 'freehold_schedule_failed{instance="a", service="shop", schedule="report"}', values: '0 1x4 0x3'}
+      - {series: 'freehold_schedule_failed{instance="b", service="shop", schedule="report"}', values: '0 1x4 0x3'}
+      - {series: 'freehold_schedule_failed{instance="a", service="shop", schedule="other"}', values: '0x9'}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: ScheduleFails
+        exp_alerts:
+          - exp_labels: {service: shop, schedule: report, severity: warning}
+            exp_annotations:
+              dashboard: /d/freehold-service?var-service=shop
+              runbook: docs/runbooks/ScheduleFails.md
+              summary: "The last run of the schedule report of shop failed (hosts that report it: 2)."
+      - {eval_time: 8m, alertname: ScheduleFails, exp_alerts: []}

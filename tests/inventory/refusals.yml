@@ -216,6 +216,11 @@ service:
       - "`writable` of orders-api must list folders"
       - "`aliases` of orders-api must be for postgres or valkey of its `needs`"
       - the setting DB of orders-api has {needs.postgres.host}
+  - change: {schedules: [{name: report, cron: 0 24 * * *, command: [date]}]}
+    says: ["`cron` of the schedule report of orders-api is 0 24 * * *, but its hour must have numbers from 0 to 23"]
+  - change: {schedules: [{name: report, cron: "@daily", command: [date]}]}
+    vars: {etcd_users: []}
+    says: [etcd_users lacks the user schedules]
   - change: {secrets: [no_such_secret]}
     says: [the secret no_such_secret is unknown or empty]
   - vars: {orders_hmac_key: ""}

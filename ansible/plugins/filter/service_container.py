@@ -49,6 +49,27 @@ def container_options(service: Mapping[str, Any]) -> list[str]:
     ]
 
 
+def job_options(container: Mapping[str, Any]) -> list[str]:
+    """Return the options of `podman run` that confine a single run as service.container.j2 confines a replica.
+
+    `container` has the variables of that template.
+    """
+    service, needs = container["service"], container["needs"]
+    return [
+        f"--network=svc-{service['name']}",
+        f"--uidmap=0:{container['number']}000000:65536",
+        f"--gidmap=0:{container['number']}000000:65537",
+        "--group-add=65536",
+        *("--read-only", "--read-only-tmpfs=false", f"--tmpfs={TEMPORARY}:{TMPFS}"),
+        *("--cap-drop=all", "--security-opt=no-new-privileges", "--pids-limit=0"),
+        f"--stop-timeout={service['drain_seconds']}",
+        f"--volume={container['folder']}:/run/secrets:ro",
+        *(f"--env-file={file}" for file in [*container["environments"], *([needs["file"]] if needs else [])]),
+        *(f"--add-host={name}:{service['gateway']}" for name in (needs["names"] if needs else [])),
+        *container_options(service),
+    ]
+
+
 def alias_ports(service: Mapping[str, Any], ports: Mapping[str, int]) -> list[list[int]]:
     """Return the usual port of each need with an alias, and the port of the host proxy that it leads to."""
     return [[usual, ports[own]] for kind, (usual, own) in USUAL_PORTS.items() if kind in service["aliases"]]

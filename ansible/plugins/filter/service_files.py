@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+import json
 import sys
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
+
+from ansible_collections.freehold.platform.plugins.filter.schedules import schedule_files
+from ansible_collections.freehold.platform.plugins.filter.service_container import job_options
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 from freehold.secret_versions import Secret, current
@@ -63,6 +67,25 @@ def _credentials(
         files |= {name: variables[name] for name in got["files"]}
         files |= {"external.crt": given["authorities"]} if given["authorities"] else {}
     return Credentials(f"{home}/{folder}", files, f"{home}/needs{'-pre-deploy' * one_off}.env", variables)
+
+
+def _job(container: Mapping[str, Any], image: str) -> dict[str, Any]:
+    """Return the file from which a host starts single runs of a container (roles/service/files/job_container.py)."""
+    service = container["service"]
+    described = {
+        "service": service["name"],
+        "image": image,
+        "options": job_options(container),
+        "words": list(map(str, service["entrypoint"][1:])),
+        "network": service["gateway"].rpartition(".")[0],
+        "secrets": container["folder"],
+        "bundle": container["needs"]["bundle"] if container["needs"] else "",
+        "memory_mb": int(service["memory_mb"]),
+        "cpus": float(service["cpus"]),
+        "drain_seconds": int(service["drain_seconds"]),
+    }
+    dest = f"{HOME}/{service['name']}/{'owner' if container['one_off'] else 'user'}.json"
+    return {"content": json.dumps(described, indent=2) + "\n", "dest": dest}
 
 
 def service_files(
@@ -122,8 +145,10 @@ def service_files(
             group = SECRETS_GROUP.format(number=service["number"])
             directories.append({"path": got.folder, "group": group, "mode": "0750"})
             files += got.entries(service, authority, own)
+            files.append(_job(container, images[name]))
             if folder == used or service["pre_deploy"]:
                 files.append({"src": "service.container.j2", "dest": f"{unit}{end}.container", "vars": container})
+        files += schedule_files(service)
         # After a reboot, systemd generates only instances that have a link. The other replicas follow the load and need
         # none.
         files += [
@@ -149,8 +174,8 @@ def secret_clashes(services: list[dict[str, Any]], stored: Mapping[str, Any], ne
 
 
 def service_memory(services: list[dict[str, Any]]) -> int:
-    """Return the memory in MiB that all replicas on a host may take together."""
-    return sum(int(service["memory_mb"]) * int(service["most"]) for service in services)
+    """Return the memory in MiB that all replicas on a host may take, with one scheduled run for each service."""
+    return sum(int(one["memory_mb"]) * (int(one["most"]) + bool(one["schedules"])) for one in services)
 
 
 def keeper_services(

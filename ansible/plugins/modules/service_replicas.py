@@ -23,6 +23,7 @@ from ansible_collections.freehold.platform.plugins.module_utils.service_record i
     Record,
     RecordUnreachableError,
 )
+from ansible_collections.freehold.platform.plugins.module_utils.service_timers import Timers
 
 DOCUMENTATION = r"""
 module: service_replicas
@@ -63,6 +64,7 @@ options:
       registry: {description: Address and port of the registry., type: str, required: true}
       record: {description: How to reach etcd., type: dict, required: true}
       by: {description: Name of the user who runs this., type: str, required: true}
+      schedules: {description: The schedules of each service. C(running) starts their timers., type: dict}
       socket: {description: Runtime socket of the host proxy., type: path, required: true}
       ready_seconds: {type: int, required: true}
       announce_seconds: {type: int, required: true}
@@ -103,6 +105,8 @@ class Host:
             )
             for service in params["services"]
         ]
+        self._schedules: dict[str, list[dict[str, str]]] = platform["schedules"]
+        self._timers = Timers(module.run_command, (one for each in self._schedules.values() for one in each))
         self.did: list[str] = []
         self.stale: list[str] = []
 
@@ -136,7 +140,8 @@ class Host:
         return not self._module.check_mode
 
     def _pull(self) -> None:
-        for image in dict.fromkeys(service.image for service in self._services if service.replicas):
+        used = (one.image for one in self._services if one.replicas or self._schedules.get(one.name))
+        for image in dict.fromkeys(used):
             if not self._units.has_image(image) and self._do(f"pulled {image}"):
                 self._units.pull(image)
 
@@ -188,6 +193,9 @@ class Host:
                 service, replica = wanted[unit]
                 wait_ready(self._units, self._proxy, service, replica, self._ready_seconds)
         self._take_requests()
+        if (timers := self._timers.stopped()) and self._do(f"started {', '.join(timers)}"):
+            self._pull()
+            self._timers.start(timers)
         self._record(first)
 
     def _record(self, first: list[Service]) -> None:
@@ -208,6 +216,8 @@ class Host:
         return [unit for unit in (service.unit(r) for r in range(1, service.replicas + 1)) if unit in started]
 
     def _retire(self) -> None:
+        if (timers := self._timers.surplus()) and self._do(f"removed {', '.join(timers)}"):
+            self._timers.remove(timers)
         # A network cannot change while containers use it. So a service with a new number starts like a new one.
         staying = {service.name for service in self._services if not self._units.has_moved(service)}
         wanted = [unit for unit, (service, _) in self._wanted().items() if service.name in staying]
@@ -268,6 +278,7 @@ def main() -> None:
                 "registry": {"type": "str", "required": True},
                 "record": ARGUMENTS,
                 "by": {"type": "str", "required": True},
+                "schedules": {"type": "dict", "default": {}},
                 "socket": {"type": "path", "required": True},
                 "ready_seconds": {"type": "int", "required": True},
                 "announce_seconds": {"type": "int", "required": True},

@@ -25,6 +25,9 @@ etcd_users:
     prefix: /freehold/scaling/
     access: read
     password: "{{ etcd_replicas_password }}"
+  - name: schedules
+    prefix: /freehold/schedules/
+    password: "{{ etcd_replicas_password }}"
 
 etcd_root_password: ""
 etcd_autoscaler_password: ""

@@ -61,6 +61,9 @@ argument_specs:
             prefix: /freehold/scaling/
             access: read
             password: "{{ etcd_replicas_password }}"
+          - name: schedules
+            prefix: /freehold/schedules/
+            password: "{{ etcd_replicas_password }}"
         options:
           name:
             description: Name of the user and of its role.

@@ -61,7 +61,8 @@ __prometheus_jobs:
     keep: registry_http_requests_total
   # The scaling policies use these, so they are scraped every two seconds.
   - name: replicas
-    groups: "{{ __prometheus_scaled | map(attribute='hosts') | unique }}"
+    groups: >-
+      {{ (__prometheus_scaled + topology_services | selectattr('schedules')) | map(attribute='hosts') | unique }}
     path: /replicas
     interval: "{{ __prometheus_scaling_interval }}"
     keep: freehold_.+

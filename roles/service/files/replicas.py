@@ -28,6 +28,7 @@ from pathlib import Path
 from subprocess import run
 from typing import Any
 
+from schedule_record import Runs
 from service_host import (
     REMEMBERED,
     FailedError,
@@ -66,6 +67,8 @@ class Keeper:
         self.units = Units(_run)
         self.proxy = HostProxy(config["socket"])
         self.spread = remembered_spread()
+        self.runs = Runs(config["runs"])
+        self.failed_runs: set[str] = set()
         self.read_at = 0.0
         self.readable = True
         self.failures = dict.fromkeys(self.entries, 0)
@@ -96,6 +99,8 @@ class Keeper:
             temporary = Path(f"{REMEMBERED}.new")
             temporary.write_text(json.dumps(spread), encoding="utf-8")
             temporary.rename(REMEMBERED)
+        if any(self.config["schedules"].values()):
+            self.failed_runs = {name for name, last in self.runs.all().items() if last.has_failed}
 
     def keep(self) -> None:
         """Start missing replicas and stop surplus ones. Failures are counted, and retried at the next update."""
@@ -134,6 +139,10 @@ class Keeper:
     def figures(self) -> Iterator[str]:
         """Yield the metrics for Prometheus, one line each."""
         yield f"freehold_replicas_read_timestamp_seconds {self.read_at:.3f}"
+        for name, schedules in self.config["schedules"].items() if self.read_at else ():
+            for schedule in (one["name"] for one in schedules):
+                has_failed = f"{name}/{schedule}" in self.failed_runs
+                yield f'freehold_schedule_failed{{service="{name}",schedule="{schedule}"}} {has_failed:d}'
         for name in self.entries:
             service = self.service(name)
             yield f'freehold_replicas_wanted{{service="{name}"}} {service.replicas}'

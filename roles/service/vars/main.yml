@@ -13,6 +13,11 @@ __service_here: >-
      | freehold.platform.placed(groups, inventory_hostname, (__service_recorded | default({})).replicas | default({}),
               (__service_recorded | default({})).away | default([])) }}
 
+__service_schedules: >-
+  {{ dict(__service_here | map(attribute='name') | zip(__service_here | map('freehold.platform.read_schedules'))) }}
+# How long an update waits for the commands that run on a host.
+__service_jobs_seconds: 300
+
 __service_policies: "{{ __service_all | selectattr('hosts', 'in', group_names) | freehold.platform.scaling_policies }}"
 
 __service_secret_names: >-
@@ -108,7 +113,8 @@ __service_clashes: >-
      + __service_here | freehold.platform.secret_clashes(service_secrets, __service_given) }}
 __service_problems: >-
   {{ __service_all | map('freehold.platform.container_problems') | flatten
-     + __service_all | map('freehold.platform.placeholder_problems') | flatten }}
+     + __service_all | map('freehold.platform.placeholder_problems') | flatten
+     + __service_all | map('freehold.platform.schedule_problems') | flatten }}
 
 __service_rules:
   - that: __service_problems | length == 0
@@ -208,6 +214,9 @@ __service_rules:
     msg: >-
       etcd_replicas_password is empty. In the lab `make up` generates it; elsewhere set it in
       inventories/NAME/group_vars/all/vault.yml.
+  - that: __service_all | selectattr('schedules') | length == 0
+      or 'schedules' in etcd_users | default([{'name':'schedules'}]) | map(attribute='name')
+    msg: "etcd_users lacks the user schedules, which `schedules` of services need. Copy it from the default."
   - that: __service_record.endpoints | length > 0
     msg: "The group etcd is empty or missing. etcd stores which image each service runs."
 
@@ -216,6 +225,7 @@ __service_keeper_dir: /usr/local/lib/freehold/replicas
 __service_keeper_config: /etc/freehold/replicas.json
 __service_keeper_password: "{{ etcd_replicas_password | default('') }}"
 __service_keeper_user: "{{ 'replicas' | freehold.platform.login_name(__service_keeper_password, topology_rotation) }}"
+__service_runs_user: "{{ 'schedules' | freehold.platform.login_name(__service_keeper_password, topology_rotation) }}"
 __service_keeper:
   host: "{{ inventory_hostname }}"
   zone: "{{ zone }}"
@@ -224,9 +234,15 @@ __service_keeper:
   socket: "{{ __service_platform.socket }}"
   ready_seconds: "{{ service_ready_seconds }}"
   record: "{{ __service_record | combine({'user': __service_keeper_user, 'password': __service_keeper_password}) }}"
+  runs: "{{ __service_record | combine({'user': __service_runs_user, 'password': __service_keeper_password}) }}"
+  registry: "{{ __service_registry }}"
+  schedules: "{{ __service_schedules }}"
   services: "{{ __service_here | freehold.platform.keeper_services(groups, topology_service_network_prefix) }}"
 __service_keeper_files:
   - {copy: replicas.py, dest: "{{ __service_keeper_dir }}/replicas.py", mode: "0755"}
+  - {copy: jobs.py, dest: "{{ __service_keeper_dir }}/jobs.py", mode: "0755"}
+  - {copy: job_container.py, dest: "{{ __service_keeper_dir }}/job_container.py"}
+  - {copy: schedule_record.py, dest: "{{ __service_keeper_dir }}/schedule_record.py"}
   - {module_utils: service_host.py, dest: "{{ __service_keeper_dir }}/service_host.py"}
   - {module_utils: service_record.py, dest: "{{ __service_keeper_dir }}/service_record.py"}
   - {src: replicas.service.j2, dest: /etc/systemd/system/freehold-replicas.service}
@@ -240,6 +256,7 @@ __service_platform:
   registry: "{{ __service_registry }}"
   record: "{{ __service_record }}"
   by: "{{ __service_by }}"
+  schedules: "{{ __service_schedules }}"
   socket: /run/host-proxy/admin.sock
   ready_seconds: "{{ service_ready_seconds }}"
   announce_seconds: "{{ service_announce_seconds }}"

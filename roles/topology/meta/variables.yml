@@ -1156,13 +1156,44 @@ argument_specs:
             description: Host names under which containers reach the needs postgres and valkey, on their usual ports.
             type: dict
             default: {}
+          schedules:
+            description: Commands that one of its hosts runs at certain times (docs/how-to/commands-and-schedules.md).
+            type: list
+            elements: dict
+            default: []
+            options:
+              name:
+                description: Name of the schedule in logs and alerts.
+                type: str
+                required: true
+              cron:
+                description: Minute, hour, day, month and weekday, as in a crontab.
+                type: str
+                required: true
+              command:
+                description: Command to run in a new container of the service.
+                type: list
+                elements: str
+                required: true
+              timezone:
+                description: Time zone of C(cron).
+                type: str
+                default: UTC
+              timeout_seconds:
+                description: Time after which an attempt is stopped and has failed.
+                type: int
+                default: 3600
+              retries:
+                description: Further attempts after a failure, at most 10.
+                type: int
+                default: 0
           pre_deploy:
             description: Command that runs once before each deploy, for example a migration.
             type: list
             elements: str
             default: []
           pre_deploy_secrets:
-            description: Secrets that only this command gets, in addition to those of the service.
+            description: Secrets that only this command and C(freehold run) get, in addition to those of the service.
             type: list
             elements: str
             default: []

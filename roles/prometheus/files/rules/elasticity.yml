@@ -33,6 +33,16 @@ groups:
           summary: "Missing replicas of the service {{ $labels.service }}: {{ $value }}."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-autoscaling"
           runbook: docs/runbooks/ReplicasMissing.md
+      - alert: ScheduleFails
+        expr: count by (service, schedule) (freehold_schedule_failed == 1)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The last run of the schedule {{ $labels.schedule }} of {{ $labels.service }} failed (hosts that report it:
+            {{ $value }}).
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-service?var-service={{ $labels.service }}"
+          runbook: docs/runbooks/ScheduleFails.md
       - alert: ReplicasAtMost
         expr: max by (service) (freehold:replicas_desired) > on (service) max by (service) (freehold_replicas_most)
         for: 15m

@@ -1,0 +1,103 @@
+"""Run one command in a new container of a service, as a transient unit with the limits of a replica."""
+
+from __future__ import annotations
+
+import fcntl
+import glob
+import json
+import subprocess
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+
+from service_host import HOME, FailedError
+
+FOLDER = Path("/run/freehold-jobs")
+PUBLIC_AUTHORITIES = Path("/etc/ssl/certs/ca-certificates.crt")
+# The last numbers of their addresses. Replicas have 11 to 19.
+SLOTS = range(21, 85)
+
+
+@dataclass(frozen=True)
+class Container:
+    """The file that the role writes for a service, once with the credentials of its `user` and once of its `owner`."""
+
+    service: str
+    image: str
+    options: list[str]
+    words: list[str]
+    network: str
+    secrets: str
+    bundle: str
+    memory_mb: int
+    cpus: float
+    drain_seconds: int
+    registry: str
+
+    @classmethod
+    def of(cls, service: str, login: str, registry: str) -> Container:
+        """Return the container with the image that the service runs now."""
+        return cls(**json.loads(Path(HOME, service, f"{login}.json").read_bytes()), registry=registry)
+
+    @contextmanager
+    def _slot(self) -> Iterator[int]:
+        FOLDER.mkdir(exist_ok=True)
+        for slot in SLOTS:
+            with (FOLDER / f"{self.service}.{slot}.lock").open("wb") as lock:
+                try:
+                    fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                except BlockingIOError:
+                    continue
+                # A unit outlives a program that was killed.
+                if not glob.glob(f"/run/systemd/transient/svc-{self.service}.*.{slot}.service"):
+                    yield slot
+                    return
+        raise FailedError(f"{self.service} already runs {len(SLOTS)} commands on this host.")
+
+    def _trust(self, slot: int) -> list[str]:
+        if not self.bundle:
+            return []
+        file = FOLDER / f"{self.service}.{slot}.crt"
+        file.write_bytes(b"".join(one.read_bytes() for one in (PUBLIC_AUTHORITIES, *Path(self.secrets).glob("*.crt"))))
+        return [f"--volume={file}:{self.bundle}:ro"]
+
+    @contextmanager
+    def running(
+        self, job: str, command: Sequence[str], systemd: Sequence[str], podman: Sequence[str] = ()
+    ) -> Iterator[subprocess.Popen[bytes]]:
+        """Yield a process that ends with the command's status. The container stops with the block.
+
+        `systemd` and `podman` are further options of systemd-run and podman run.
+        """
+        with self._slot() as slot:
+            name = f"{self.service}.{job}.{slot}"
+            unit, remove = f"svc-{name}.service", f"-/usr/bin/podman rm --force --ignore --volumes {name}"
+            properties = {
+                "Description": f"Command {job} of {self.service}",
+                "Requires": f"svc-{self.service}-network.service",
+                "After": f"svc-{self.service}-network.service",
+                "Delegate": "yes",
+                "KillMode": "mixed",
+                "MemoryMax": f"{self.memory_mb}M",
+                "MemorySwapMax": 0,
+                "CPUQuota": f"{int(self.cpus * 100)}%",
+                "TasksMax": 512,
+                "TimeoutStopSec": self.drain_seconds + 10,
+                "ExecStop": remove,
+                "ExecStopPost": remove,
+            }
+            start = [
+                *("systemd-run", "--quiet", "--wait", "--collect", "--expand-environment=no", f"--unit={unit}"),
+                *(f"--property={key}={value}" for key, value in properties.items()),
+                *systemd,
+                *("/usr/bin/podman", "run", "--quiet", "--rm", "--replace", "--cgroups=split", "--log-driver=none"),
+                *(f"--name={name}", f"--ip={self.network}.{slot}", *self.options, *self._trust(slot), *podman),
+                *(f"{self.registry}/{self.image}", *self.words, *command),
+            ]
+            with subprocess.Popen(start) as process:
+                try:
+                    yield process
+                finally:
+                    # This fails if the unit has ended by itself.
+                    subprocess.run(["systemctl", "stop", unit], capture_output=True, check=False)
