@@ -414,6 +414,28 @@ def _deploy(inventory: str, service: str, image: str, archive: str | None, canar
 
 
 @freehold.command(
+    "deploy-key",
+    panel=OPERATE,
+    params=[
+        Argument(["service"], envvar="SERVICE", example="hello", help="Service, or several that share the image."),
+        Argument(
+            ["key"],
+            envvar="KEY",
+            type=click.Path(resolve_path=True, path_type=Path),
+            example="ci.pub",
+            help="Public SSH key of the CI job.",
+        ),
+        INVENTORY,
+    ],
+)
+def _deploy_key(inventory: str, service: str, key: Path) -> None:
+    """Print a line for authorized_keys, with which a CI job can deploy one service through this machine."""
+    from freehold import deploy_keys
+
+    print(deploy_keys.line(inventory, service, key))
+
+
+@freehold.command(
     "history",
     panel=OPERATE,
     params=[

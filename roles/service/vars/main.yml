@@ -39,7 +39,9 @@ __service_record:
   key: "{{ topology_pki_dir }}/service.key"
 
 # The user that the history of the record shows for each change.
-__service_by: "{{ lookup('ansible.builtin.env', 'SUDO_USER') or lookup('ansible.builtin.pipe', 'id -un') }}"
+__service_by: >-
+  {{ lookup('ansible.builtin.env', 'FREEHOLD_OPERATOR') or lookup('ansible.builtin.env', 'SUDO_USER')
+     or lookup('ansible.builtin.pipe', 'id -un') }}
 
 # The services of all hosts that have never run, and whose image must be found first. A host that
 # did not answer has no record.
