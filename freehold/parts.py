@@ -83,6 +83,10 @@ PARTS: dict[str, Part] = {
         "a Django application with its own database, queue, bucket and login; external servers; tags",
         _in_lab("needs", "tests/system", layout="three"),
     ),
+    "daily": Part(
+        "secrets of a service, one-off commands, schedules during a power cut, deploys from CI",
+        _in_lab("daily", "tests/system", layout="three"),
+    ),
     "valkey": Part("Celery and BullMQ with a Valkey of their own, during faults", _valkey),
     "scaling": Part(
         "replicas and app hosts that follow the load", _in_lab("scaling", "tests/system", "tests/operations")
