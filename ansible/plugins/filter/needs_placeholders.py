@@ -1,4 +1,4 @@
-"""Placeholders such as `{needs.postgres.password}` in settings, for programs that have their own names for variables."""
+"""Placeholders such as `{needs.postgres.password}` in settings, for programs with their own names for variables."""
 
 from __future__ import annotations
 

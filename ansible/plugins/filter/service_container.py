@@ -28,7 +28,8 @@ def container_problems(service: Mapping[str, Any]) -> list[str]:
         return [*problems, f"`aliases` of {name} must list host names, such as {{postgres: [db]}} (it is {aliases})"]
     own = [kind for kind, need in service["needs"].items() if not need.get("from") and not need.get("cluster")]
     return problems + [
-        f"`aliases` of {name} must be for postgres or valkey of its `needs`, without `from` and `cluster` (it has {kind})"
+        f"`aliases` of {name} must be for postgres or valkey of its `needs`, without `from` and `cluster` "
+        f"(it has {kind})"
         for kind in aliases
         if kind not in USUAL_PORTS or kind not in own
     ]

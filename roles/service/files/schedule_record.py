@@ -1,4 +1,4 @@
-"""The record in etcd of each schedule's last run. All hosts have the timer, and the first to write here gets the run."""
+"""The record in etcd of each schedule's last run. All hosts have the timer; the first to write here gets the run."""
 
 from __future__ import annotations
 
