@@ -53,3 +53,8 @@ def test_a_second_run_changes_nothing(site: Site, arguments: tuple[str, ...]) ->
     assert max(seen.tasks for seen in recap.values()) <= most, recap
     if "--check" not in arguments:
         assert seconds <= MOST_TIMES * first_seconds()
+
+
+def test_logins_give_way_to_services(site: Site) -> None:
+    ask = "sudo nice; sudo systemd-run --quiet --pipe nice; systemctl show -P CPUWeight user.slice"
+    assert set(site.ask_all(site.addresses, ask).values()) == {"10\n0\n25\n"}

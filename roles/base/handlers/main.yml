@@ -9,3 +9,9 @@
   loop: "{{ __base_units | selectattr('file', 'in', __base_written.changed_files) }}"
   loop_control:
     label: "{{ item.unit }}"
+
+# After a restart, a mistake in any of its files would lock everybody out.
+- name: Lower the priority of the running SSH server
+  ansible.builtin.shell: renice "$(systemctl show -P Nice ssh)" --pid "$(systemctl show -P MainPID ssh)"
+  changed_when: true
+  when: __base_ssh_priority in __base_written.changed_files

@@ -5,6 +5,7 @@
   register: __base_written
   notify:
     - Restart services whose configuration changed
+    - Lower the priority of the running SSH server
 
 # A change to the SSH server of one host can also lock Ansible out of hosts that it reaches through this one. So Ansible
 # logs in to every host again before any host keeps its change.

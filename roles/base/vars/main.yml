@@ -134,7 +134,11 @@ __base_ssh_advice: >-
   Log in with a key (ssh-copy-id copies it). If Ansible logs in as root, set ansible_user to root in the inventory.
   If your SSH client needs other settings, add them to base_ssh_settings.
 
+__base_ssh_priority: /etc/systemd/system/ssh.service.d/freehold.conf
 __base_files:
+  - {src: ssh-priority.conf.j2, dest: "{{ __base_ssh_priority }}"}
+  # Logins move into this slice. By default, it weighs as much as all services together.
+  - {content: "[Slice]\nCPUWeight=25\n", dest: /etc/systemd/system/user.slice.d/freehold.conf}
   - {src: journald.conf.j2, dest: /etc/systemd/journald.conf.d/10-freehold.conf}
   - {src: sysctl.conf.j2, dest: /etc/sysctl.d/60-freehold.conf}
   - {src: hosts.j2, dest: /etc/hosts}
