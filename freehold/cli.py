@@ -15,7 +15,7 @@ from pathlib import Path
 import rich_click as click
 from click.shell_completion import get_completion_class
 
-from freehold import backup_commands, image_names, maintenance_commands, paths, secrets_command
+from freehold import backup_commands, maintenance_commands, paths, secrets_command, service_commands
 from freehold.command import Command, Commands, hint
 from freehold.errors import MISUSED, UserError
 from freehold.lab_commands import lab
@@ -59,8 +59,6 @@ def _drills() -> dict[str, str]:
 
 
 SERVICE_NAME = Text("name", r"[A-Za-z0-9@._-]*", "contain only letters, digits and @ . _ -")
-# The playbook checks the digest itself.
-IMAGE = Text("image", r"[A-Za-z0-9][\w.:/-]*(@sha256:\w+)?", f"be {image_names.FORMS}")
 
 
 @click.group(cls=Commands, epilog="`COMMAND --help` shows the options of a command and an example.")
@@ -309,146 +307,8 @@ def _ssh(inventory: str, host: str, words: tuple[str, ...]) -> None:
     remote.log_in(inventory, host, words)
 
 
-@freehold.command(
-    "shell",
-    panel=OPERATE,
-    params=[
-        Argument(["service"], envvar="SERVICE", example="hello", help="Service whose replica to enter."),
-        Argument(
-            ["words"],
-            envvar="RUN",
-            type=CommandLine(),
-            nargs=-1,
-            metavar="[COMMAND]...",
-            example="ls /tmp",
-            is_usual=False,
-            help="Command to run there instead of a shell.",
-        ),
-        Option(
-            ["--host"],
-            envvar="HOST",
-            default="",
-            example="node1",
-            is_usual=False,
-            help="App host to use. The default is the first one with a replica.",
-        ),
-        INVENTORY,
-    ],
-)
-def _shell(inventory: str, service: str, host: str, words: tuple[str, ...]) -> int:
-    """Open a shell in a replica of a service, or run a command there.
-
-    Put options of that command behind `--`. The exit status is the command's.
-    """
-    from freehold import remote
-
-    return remote.shell(inventory, service, host, words)
-
-
-@freehold.command(
-    "run",
-    panel=OPERATE,
-    params=[
-        Argument(["service"], envvar="SERVICE", example="shop", help="Service whose image and settings to use."),
-        Argument(
-            ["words"],
-            envvar="RUN",
-            type=CommandLine(),
-            nargs=-1,
-            metavar="[COMMAND]...",
-            example="python manage.py migrate",
-            help="Command to run instead of a shell.",
-        ),
-        Option(
-            ["--schedule"],
-            envvar="SCHEDULE",
-            default="",
-            example="report",
-            is_usual=False,
-            help="Run this schedule of the service at once.",
-        ),
-        INVENTORY,
-    ],
-)
-def _run(inventory: str, service: str, schedule: str, words: tuple[str, ...]) -> int:
-    """Run a command in a new container of a service, as the owner of its database.
-
-    Put options of that command behind `--`. The exit status is the command's.
-    """
-    from freehold import remote
-
-    if words and schedule:
-        raise click.UsageError("Give a command or a schedule, not both.")
-    return remote.run(inventory, service, words, schedule)
-
-
-@freehold.command(
-    "deploy",
-    panel=OPERATE,
-    params=[
-        Argument(["service"], envvar="SERVICE", example="hello", help="Service, or several that share the image."),
-        Argument(
-            ["image"],
-            envvar="IMAGE",
-            type=IMAGE,
-            example="hello",
-            help="Name for the archive's image, REGISTRY/REPOSITORY:TAG, or REPOSITORY@sha256:DIGEST.",
-        ),
-        Option(
-            ["--archive"],
-            envvar="ARCHIVE",
-            type=click.Path(resolve_path=True),
-            example="hello.tar",
-            help="OCI archive with the image. Not needed if a registry has the image.",
-        ),
-        Option(["--canary"], envvar="CANARY", is_flag=True, help="Try the image on one host first."),
-        INVENTORY,
-    ],
-)
-def _deploy(inventory: str, service: str, image: str, archive: str | None, canary: bool) -> None:
-    """Deploy an image of a service, one host after the other."""
-    from freehold import up
-
-    named = {"archive": archive} if archive else {}
-    up.play(inventory, "deploy", variables={"service": service, "image": image, "canary": canary, **named})
-
-
-@freehold.command(
-    "deploy-key",
-    panel=OPERATE,
-    params=[
-        Argument(["service"], envvar="SERVICE", example="hello", help="Service, or several that share the image."),
-        Argument(
-            ["key"],
-            envvar="KEY",
-            type=click.Path(resolve_path=True, path_type=Path),
-            example="ci.pub",
-            help="Public SSH key of the CI job.",
-        ),
-        INVENTORY,
-    ],
-)
-def _deploy_key(inventory: str, service: str, key: Path) -> None:
-    """Print a line for authorized_keys, with which a CI job can deploy one service through this machine."""
-    from freehold import deploy_keys
-
-    print(deploy_keys.line(inventory, service, key))
-
-
-@freehold.command(
-    "history",
-    panel=OPERATE,
-    params=[
-        Argument(["service"], envvar="SERVICE", default="", example="orders-api", help="Only this service."),
-        JSON,
-        INVENTORY,
-    ],
-)
-def _history(inventory: str, service: str, as_json: bool) -> None:
-    """Show the deploys of services, and the command that restores the previous image."""
-    from freehold import history
-
-    history.show(inventory, service, as_json=as_json)
+for _added in service_commands.COMMANDS:
+    freehold.add_command(_added)
 
 
 @freehold.command("autoscale", panel=OPERATE, params=[INVENTORY])
@@ -510,56 +370,6 @@ def _bucket(inventory: str, name: str) -> None:
     from freehold import buckets
 
     buckets.show(inventory, name)
-
-
-_DATABASE_USER = Argument(["service"], envvar="SERVICE", example="shop", help="Service that needs postgres.")
-
-
-@freehold.command("psql", panel=OPERATE, params=[_DATABASE_USER, INVENTORY])
-def _psql(inventory: str, service: str) -> int:
-    """Open psql in the database of a service, as its owner."""
-    from freehold import databases
-
-    return databases.psql(inventory, service)
-
-
-@freehold.command(
-    "import",
-    panel=OPERATE,
-    params=[
-        _DATABASE_USER,
-        Argument(["file"], envvar="FILE", example="dump.sql", help="SQL or pg_dump's custom format, also with gzip."),
-        INVENTORY,
-    ],
-)
-def _import(inventory: str, service: str, file: str) -> None:
-    """Load a dump into the database of a service, in one transaction."""
-    from freehold import databases
-
-    databases.load(inventory, service, Path(file))
-
-
-@freehold.command(
-    "remove",
-    panel=OPERATE,
-    params=[
-        Argument(
-            ["service"],
-            envvar="SERVICE",
-            type=Text("service", "[a-z][a-z0-9-]{0,39}", "be the name of a service, such as shop"),
-            example="shop",
-            help="Service that you have removed from the inventory.",
-        ),
-        Option(["--delete-data"], envvar="DELETE_DATA", is_flag=True, help="Also delete its data, after asking."),
-        backup_commands.CONFIRM,
-        INVENTORY,
-    ],
-)
-def _remove(inventory: str, service: str, delete_data: bool, confirm: str) -> None:
-    """Stop a service that is no longer in the inventory. Its data stays, unless you ask to delete it."""
-    from freehold import service_removal
-
-    service_removal.remove(inventory, service, delete_data=delete_data, confirm=confirm)
 
 
 @freehold.command(
