@@ -1,0 +1,1 @@
+"""Deploy the services of a Compose file (docs/how-to/compose.md)."""

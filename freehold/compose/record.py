@@ -1,0 +1,80 @@
+"""The file of an inventory that has the entries of all Compose projects."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+from freehold import paths, secrets
+from freehold.errors import UserError
+
+VARIABLE = "topology_compose_services"
+# The secrets that came from Compose files, by service. A deploy removes only these, never one that was set by hand.
+NAMES = "compose_secret_names"
+HEAD = "---\n# Written by `freehold deploy` from Compose files. Commit it, and make changes in the Compose file.\n"
+
+
+def file_of(inventory: str) -> Path:
+    """Return the file."""
+    return paths.inventory(inventory) / "group_vars/all/compose.yml"
+
+
+def archive(below_state: Path) -> str:
+    """Return the `archive` of an entry. It is empty for other operators, who use the image in the registries."""
+    return f"{{{{ query('ansible.builtin.fileglob', topology_state_dir ~ '/{below_state}') | join }}}}"
+
+
+class _Loader(yaml.SafeLoader):
+    """Also reads the texts that are marked for Ansible."""
+
+
+_Loader.add_constructor("!unsafe", lambda _, node: node.value)
+
+
+def read(file: Path, variable: str = VARIABLE) -> dict[str, list[Any]]:
+    """Return the entries of each project, or with NAMES the names of each service's secrets."""
+    if not file.exists():
+        return {}
+    try:
+        content = _Loader(file.read_bytes()).get_single_data()
+    except yaml.YAMLError:
+        content = None
+    if not isinstance(content, dict) or content.keys() - {VARIABLE, NAMES}:
+        raise UserError(f"{file} must be YAML with only {VARIABLE} and {NAMES}. Restore or rename the file.")
+    return content.get(variable) or {}
+
+
+@contextmanager
+def changed(file: Path, project: str, entries: list[dict[str, Any]], names: dict[str, list[str]]) -> Iterator[None]:
+    """Write the entries of a project and the names of their secrets. Restore the file if the block fails."""
+    before = file.read_bytes() if file.exists() else None
+    projects = {name: found for name, found in (read(file) | {project: entries}).items() if found}
+    # JSON leaves plain texts, and no shared lists that would become aliases.
+    root = yaml.compose(secrets.as_yaml({VARIABLE: json.loads(json.dumps(projects))}), yaml.SafeLoader)
+    assert root is not None
+    for _, listed in root.value[0][1].value:
+        for key, value in (pair for entry in listed.value for pair in entry.value):
+            if key.value == "archive":  # the only template, and never a user's text
+                value.tag, value.style = "tag:yaml.org,2002:str", '"'
+    text = yaml.serialize(root, allow_unicode=True, width=1000) + secrets.as_yaml({NAMES: read(file, NAMES) | names})
+    _write(file, (HEAD + text).encode())
+    try:
+        yield
+    except BaseException:
+        if before is None:
+            file.unlink()
+        else:
+            _write(file, before)
+        raise
+
+
+def _write(file: Path, content: bytes) -> None:
+    file.parent.mkdir(parents=True, exist_ok=True)
+    temporary = file.with_name(f".{file.name}.new")  # Ansible skips hidden files
+    temporary.write_bytes(content)
+    temporary.replace(file)
