@@ -1,0 +1,152 @@
+"""Decide what becomes of each service of a Compose file. This changes nothing and connects to nothing."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from freehold.compose import dependencies, entries, images, keys, ports, settings, stores
+from freehold.compose.document import Document
+from freehold.compose.fields import Fields
+from freehold.compose.service import Service, slug
+
+NAME = "[a-z][a-z0-9-]{0,39}"
+# Many applications keep their file in such a folder. With its name, they would share services and data.
+COMMON_FOLDERS = ("docker", "compose", "docker-compose", "podman", "deploy", "deployment", "contrib")
+TOP_KEYS = ("services", "name", "version", "volumes", "networks", "secrets", "configs")
+
+
+@dataclass(frozen=True)
+class Inventory:
+    """The number of hosts in each group, the entries of all services, and those of each Compose project."""
+
+    groups: Mapping[str, int]
+    services: Sequence[Mapping[str, Any]] = ()
+    projects: Mapping[str, list[dict[str, Any]]] = field(default_factory=dict)
+
+
+@dataclass
+class Plan:
+    """What a deploy would do. `previous` has the entries of the project's last deploy."""
+
+    project: str
+    services: list[Service]
+    previous: list[dict[str, Any]]
+    applications: list[Service] = field(default_factory=list)
+    replaced: list[stores.Store] = field(default_factory=list)
+    notes: list[str] = field(default_factory=list)
+    problems: list[str] = field(default_factory=list)
+
+    @property
+    def is_possible(self) -> bool:
+        """Return whether nothing stops the deploy."""
+        return not self.problems and not any(one.problems for one in self.services)
+
+    @property
+    def removed(self) -> list[str]:
+        """Return the services of the last deploy that the file does not have."""
+        return sorted({one["name"] for one in self.previous} - {one.name for one in self.applications})
+
+    @property
+    def new_stores(self) -> list[stores.Store]:
+        """Return the stores that the last deploy did not replace."""
+        known = [(kind, need.get("name")) for one in self.previous for kind, need in one.get("needs", {}).items()]
+        return [one for one in self.replaced if (one.kind, one.service.name) not in known]
+
+
+def make(document: Document, inventory: Inventory) -> Plan:
+    """Return the plan for a file. Raises UserError if a value has the wrong form."""
+    top, variables = Fields(document.content, f"{document.file.name}: "), document.variables
+    folder = next(one.name for one in document.file.parents if slug(one.name) not in COMMON_FOLDERS)
+    project = slug(variables.values.get("COMPOSE_PROJECT_NAME") or top.text("name") or folder)
+    if not re.fullmatch(NAME, project):
+        raise top.wrong("name", f"set to at most 40 characters that start with a letter (it is `{project}`)")
+    given = top.below("services")
+    services = [Service(key, f"{project}-{slug(key)}", given.below(key), document) for key in given.values]
+    plan = Plan(project, services, inventory.projects.get(project, []))
+    profiles = {one.strip() for one in variables.values.get("COMPOSE_PROFILES", "").split(",")}
+    active = {one.key: one for one in services if _is_active(one, profiles)}
+    _sort(plan, active)
+    used = {one: dependencies.stores_of(one, plan.replaced, active) for one in plan.applications}
+    # Programs can have the name of a store in their code.
+    unnamed = [store for store in plan.replaced if not any(store in found for found in used.values())]
+    others = [one for one in services if all(one is not store.service for store in plan.replaced)]
+    for one, found in used.items():
+        dependencies.check_calls(one, others, plan.replaced)
+        more = [store for store in unnamed if all(store.kind != other.kind for other in found)]
+        entries.fill(one, found + more, inventory.groups)
+    _check_clashes(plan, inventory)
+    _check_file(plan, document)
+    return plan
+
+
+def _is_active(service: Service, profiles: set[str]) -> bool:
+    own = service.fields.texts("profiles")
+    if service.extension.flag("skip"):
+        service.outcome = "left out by x-freehold"
+    elif own and not profiles & {"*", *own}:
+        service.outcome = f"left out, because COMPOSE_PROFILES has none of: {', '.join(own)}"
+    return not service.outcome
+
+
+def _sort(plan: Plan, active: Mapping[str, Service]) -> None:
+    """Sort the services into stores, migrations and applications."""
+    awaited = {key for one in active.values() for key, how in one.dependencies.items() if how == dependencies.COMPLETED}
+    for one in active.values():
+        one.name = one.extension.text("name") or one.name
+        if one.key not in awaited and (store := stores.replace(one)):
+            plan.replaced.append(store)
+            continue
+        one.source = images.source_of(one, plan.services)
+        keys.report(one)
+        settings.check_commands(one)
+        for key in (key for key in one.dependencies if key not in active):
+            if key in one.document.content["services"]:
+                one.notes.append(f"depends_on: it runs without {key}, which is left out.")
+            else:
+                one.problems.append(f"depends_on: the file has no service {key}. Correct the name.")
+        if one.key not in awaited:
+            plan.applications.append(one)
+    for job in (one for one in active.values() if one.key in awaited):
+        dependencies.attach(job, plan.applications)
+
+
+def _route(route: Mapping[str, Any]) -> tuple[str, ...]:
+    return tuple(str(route.get(key, "")) for key in ("host", "path", "end", "method"))
+
+
+def _check_clashes(plan: Plan, inventory: Inventory) -> None:
+    """Report names, routes and databases that two services would share."""
+    own = {one["name"] for one in plan.previous}
+    others = [one for one in inventory.services if one["name"] not in own]
+    names = {one["name"] for one in others}
+    routes = {_route(route): one["name"] for one in others for route in one["routes"]}
+    for one in (*plan.applications, *(store.service for store in plan.replaced)):
+        if one.name in names or not re.fullmatch(NAME, one.name):
+            one.problems.append(
+                f"The name {one.name} is taken or invalid. Set `x-freehold: {{name: NAME}}`, with at most 40 lowercase "
+                "letters, digits and hyphens."
+            )
+        names.add(one.name)
+        for route in one.entry.get("routes", []):
+            if (owner := routes.setdefault(_route(route), one.name)) != one.name:
+                one.problems.append(f"ports: {owner} has the route {route['path']} already. Set {ports.ROUTES}.")
+    for store in plan.replaced:
+        if len(store.databases - {""}) > 1:
+            store.service.problems.append(
+                "The variables name several databases in it, but it becomes one. Add a service for each database."
+            )
+
+
+def _check_file(plan: Plan, document: Document) -> None:
+    for key in document.content:
+        if key == "x-freehold" or (key not in TOP_KEYS and not key.startswith("x-")):
+            plan.problems.append(f"{key}: not supported at the top of the file. Put everything below `services`.")
+    if not plan.applications and not plan.previous:
+        plan.problems.append("The file has no application to deploy. Check `profiles` and `x-freehold`.")
+    if unset := sorted(document.variables.unset):
+        plan.notes.append(f"Empty, because neither .env nor your shell sets them: {', '.join(unset)}.")
+    for file in sorted(set(document.file.parent.glob("*compose.override.y*ml")) - {document.file}):
+        plan.notes.append(f"{file.name} is not read, because it is for development.")

@@ -1,0 +1,74 @@
+"""Turn `ports` and `healthcheck` into the port, the routes and the health path of an entry."""
+
+from __future__ import annotations
+
+import re
+from typing import Any
+
+from freehold.compose.service import ONLY_LOCAL, Service
+
+PORT = r"(?:(.*?):)??(?:[0-9-]*:)?([0-9]{1,5})(-[0-9]+)?(?:/(\w+))?"
+LOCAL_URL = re.compile(
+    r"(?:http://|(?<![\w/.-]))(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1\])(?::([0-9]{1,5}))?(/[^\s'\"`|;&)]*)?"
+)
+# SSH, mail, DNS, TLS, databases, brokers and debuggers.
+NOT_HTTP = {22, 25, 53, 443, 465, 587, 1025, 1433, 1883, 2222, 3306, 5432, 5672, 6379, 8443, 9092, 9229, 11211, 27017}
+ROUTES = "`x-freehold: {routes: [{host: app.example.com}]}`"
+
+
+def web_keys(service: Service) -> dict[str, Any]:
+    """Return `port`, `health` and `routes`, as far as the service has them."""
+    published, others = _published(service)
+    checked, path = _check(service)
+    chosen = int(service.extension.number("port"))
+    exposed = [int(found[2]) for text in service.fields.texts("expose") if (found := re.fullmatch(PORT, text))]
+    offered = list(published) or list(filter(None, [checked, *exposed]))
+    port = chosen or (checked if checked in offered else next(iter(offered), 0))
+    if lost := ", ".join(one for one in (*map(str, published), *others) if one != str(port)):
+        text = f"ports: the edge forwards only HTTP, to one port, so not to {lost}."
+        if chosen:
+            service.notes.append(text)
+        else:
+            service.problems.append(f"{text} Choose one with `x-freehold: {{port: NUMBER}}`, or {ONLY_LOCAL}.")
+    keys: dict[str, Any] = {"port": port} if port else {}
+    if checked and checked == port:
+        keys["health"] = path
+    elif service.fields.values.get("healthcheck") and "health" not in service.extension.values:
+        service.notes.append("healthcheck: not used, because it is not an HTTP request to the service's port.")
+    if "routes" in service.extension.values:
+        if service.extension.values["routes"] and not port:
+            service.problems.append("ports: a route needs a port. Set `x-freehold: {port: NUMBER}`.")
+    elif published.get(port):
+        service.problems.append(
+            f"ports: {port} is open only on one address, but a route is public. Set {ROUTES}, or `routes: []`."
+        )
+    elif port in published or (chosen and lost):
+        keys["routes"] = [{}]
+    elif port:
+        service.notes.append(f"ports: none is published, so it gets no requests. To publish it, set {ROUTES}.")
+    return keys
+
+
+def _published(service: Service) -> tuple[dict[int, bool], list[str]]:
+    """Return the ports that may speak HTTP, each with whether it is bound to one address, and the other ports."""
+    ports, others = {}, []
+    for one in service.fields.each("ports", "target"):
+        if not (found := re.fullmatch(PORT, one.text("target"))) or not 0 < int(found[2]) < 2**16:
+            raise service.fields.wrong("ports", "a list of ports such as 8080:80")
+        port, protocol = int(found[2]), found[4] or one.text("protocol") or "tcp"
+        if found[3] or protocol != "tcp" or (port in NOT_HTTP and port != service.extension.number("port")):
+            others.append(f"{port}{found[3] or ''}/{protocol}")
+        else:
+            ports[port] = bool((found[1] or one.text("host_ip")).strip("0.:[]"))
+    return ports, others
+
+
+def _check(service: Service) -> tuple[int, str]:
+    """Return the port and the path that the health check requests. The port is 0 if it does something else."""
+    check = service.fields.below("healthcheck")
+    test = " ".join(check.texts("test"))
+    test = re.sub(r"\$\{?(\w*PORT)\b\}?", lambda name: service.environment.get(name[1], name[0]), test)
+    found = LOCAL_URL.search(test)
+    if check.flag("disable") or not found or not re.search("curl|wget|http://", test) or re.search("[$?]", found[0]):
+        return 0, ""
+    return int(found[1] or 80), found[2] or "/"

@@ -1,0 +1,50 @@
+"""Describe a plan. It shows no command and no value of a variable, since either can be secret."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from freehold.compose.plan import Plan
+from freehold.compose.service import Service
+
+LIMITS = (
+    "Replicas have no capabilities, and write only to /tmp and `writable` folders.",
+    "Outside the platform, they reach only port 443 of public addresses, unless you set `egress`.",
+)
+
+
+def text(plan: Plan) -> str:
+    """Return the plan as users read it."""
+    lines = [f"Plan for {plan.project}", *_remarks([*LIMITS, *plan.notes], plan.problems)]
+    for one in plan.services:
+        kind = "web service" if one.entry.get("routes") else "worker"
+        lines += ["", f"{one.key}: {one.outcome or f'{kind} {one.name}'}"]
+        lines += [_row(name, value) for name, value in _facts(one) if value] if one.entry else []
+        lines += _remarks(one.notes, one.problems)
+    for name in plan.removed:
+        lines += ["", f"{name}: stops and is removed. The data of its needs stays"]
+    return "\n".join(lines)
+
+
+def _row(name: str, value: object) -> str:
+    return f"  {name:<10}{value}"
+
+
+def _remarks(notes: list[str], problems: list[str]) -> list[str]:
+    return [_row(name, one) for name, texts in (("note", notes), ("STOP", problems)) for one in dict.fromkeys(texts)]
+
+
+def _facts(service: Service) -> Iterator[tuple[str, object]]:
+    entry = service.entry
+    yield "image", f"built in {service.source.context}" if service.source.context else service.source.image
+    count = "by load" if entry.get("scaling") else f"{entry['replicas']} on each host"
+    yield "replicas", f"{count}, each with {entry.get('memory_mb', 256)} MB and {entry.get('cpus', 1)} CPU"
+    for route in entry["routes"]:
+        yield "route", f"{route.get('host', '')}{route['path']} is public, and leads to port {entry.get('port')}"
+    yield "ready", entry.get("health") or ("when its port is open" if entry["routes"] else "after 5 s")
+    yield "needs", ", ".join(entry.get("needs", {}))
+    yield "writable", ", ".join(entry.get("writable", []))
+    settings = entry.get("settings", {})
+    yield "settings", ", ".join(name for name, value in settings.items() if "{needs." not in value)
+    yield "rewritten", ", ".join(name for name, value in settings.items() if "{needs." in value)
+    yield "vault", ", ".join(service.secrets)
