@@ -1,0 +1,89 @@
+"""`freehold deploy` for a Compose file: plan, ask, build, write the inventory, converge."""
+
+from __future__ import annotations
+
+import os
+import sys
+from pathlib import Path
+
+import rich_click as click
+
+from freehold import paths, playbooks, prerequisites, secret_versions, service_secrets, up
+from freehold.command import hint
+from freehold.compose import document, images, record, report, volumes
+from freehold.compose.plan import Inventory, Plan, make
+from freehold.compose.service import Source
+from freehold.compose.stores import TITLES
+from freehold.errors import UserError
+from freehold.locks import locked
+from freehold.progress import phase
+
+
+def run(inventory: str, place: Path, *, check: bool, yes: bool) -> int:
+    """Print the plan for the Compose file at `place`, and deploy it unless `check` is set.
+
+    Raises:
+        UserError: the file cannot be deployed, the user declined, or a step failed.
+    """
+    read, file = document.read(place, os.environ), record.file_of(inventory)
+    projects = record.read(file)
+    found = next(iter(playbooks.variables(inventory, "app[0]", "groups", "topology_services").values()))
+    groups = {name: len(hosts) for name, hosts in found["groups"].items()}
+    plan = make(read, Inventory(groups, found["topology_services"], projects))
+    print(report.text(plan), end="\n\n", flush=True)
+    if not plan.is_possible:
+        raise UserError("Nothing is changed. Fix the lines marked STOP (docs/how-to/compose.md).")
+    if check:
+        return 0
+    if not yes:
+        _ask(plan)
+    work = up.Run(inventory, 0.0)
+    folder = work.state / "compose" / plan.project
+    with locked(folder.parent / ".lock"):
+        archives = _add_images(plan, work, folder)
+        _record(inventory, plan, file)
+        up.converge(inventory)
+        for old in set(folder.glob("*.tar")) - archives:
+            old.unlink()
+    print(f"Deployed {plan.project}. Commit {paths.short(file)}. Next: {hint('status', inventory=inventory)}")
+    return 0
+
+
+def _ask(plan: Plan) -> None:
+    questions = [
+        f"Replace {one.service.key} by the platform's {TITLES[one.kind]}, without its data?" for one in plan.new_stores
+    ]
+    for question in questions + [f"Stop and remove {name}?" for name in plan.removed]:
+        if not sys.stdin.isatty():
+            raise click.UsageError(f"{question} To agree, give --yes, or YES=1 with make.")
+        if not click.confirm(question, err=True):
+            raise UserError("Nothing is changed. To use a server of your own, see docs/how-to/compose.md#stores.")
+
+
+def _record(inventory: str, plan: Plan, file: Path) -> None:
+    """Put the entries into the inventory and the secrets into the vault, if the inventory is valid with them."""
+    secrets, known = {one.name: one.secrets for one in plan.applications}, record.read(file, record.NAMES)
+    gone = {name: {key: "" for key in known.get(name, []) if key not in now} for name, now in secrets.items()}
+    names = {name: sorted(now) for name, now in secrets.items()}
+    with record.changed(file, plan.project, [one.entry for one in plan.applications], names):
+        # A secret that became a setting is still in the vault, and would be refused as a duplicate.
+        up.play(inventory, "validate", variables={secret_versions.VARIABLE: {}} if any(gone.values()) else None)
+        service_secrets.store(inventory, secrets)
+        service_secrets.store(inventory, gone, secret_versions.REMOVED)
+
+
+def _add_images(plan: Plan, work: up.Run, folder: Path) -> set[Path]:
+    """Give each entry its image, and return the archives. Services with the same source share one."""
+    saved: dict[Source, images.Image] = {}
+    for one in plan.applications:
+        if one.source not in saved:
+            with phase(f"image {one.name}") as current:
+                prerequisites.ensure({"podman": "podman"}, current, work.log("prerequisites"))
+                saved[one.source] = images.save(one.source, one.name, folder, current, work.log(f"image-{one.name}"))
+        image = saved[one.source]
+        for declared in image.volumes:
+            if declared not in (volumes.TEMPORARY, *one.entry.get("writable", [])):
+                raise UserError(f"The image of {one.key} declares a volume: {volumes.refusal(declared)}")
+        one.entry["image"] = f"{plan.project}@{image.digest}"
+        one.entry["archive"] = record.archive(image.archive.relative_to(work.state))
+    return {image.archive for image in saved.values()}
