@@ -34,9 +34,10 @@
     - name: Check the service and the image before anything changes
       freehold.platform.preflight:
         rules:
-          - that: service | default('') | split(',') | difference(services | map(attribute='name')) | length == 0
+          - that: service | default('') | split(',') | difference(topology_services | map(attribute='name'))
+              | length == 0
             msg: >-
-              service must be one of {{ services | map(attribute='name') | join(', ') }} (it is
+              service must be one of {{ topology_services | map(attribute='name') | join(', ') }} (it is
               `{{ service | default('') }}`): -e service=NAME.
           - that: __deploy_asked is freehold.platform.with_usable_image
             msg: >-
@@ -139,8 +140,7 @@
       ansible.builtin.include_role:
         name: pgbouncer
         tasks_from: reconnect.yml
-      when: services | selectattr('name', 'in', service | split(',')) | map(attribute='pre_deploy', default=[]) | select
-        | length > 0
+      when: topology_services | selectattr('name', 'in', service | split(',')) | selectattr('pre_deploy') | length > 0
 
 - name: Take the canary host out of the load balancers
   hosts: deploy_canary_edges

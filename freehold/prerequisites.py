@@ -23,7 +23,10 @@ LINT = {
     "/usr/share/vagrant-plugins/plugins.d/vagrant-libvirt.json": "vagrant-libvirt",
 }
 # Programs of packages that would start a service here: they are taken out of the package, which is not installed.
-UNPACKED = {"promtool": ("prometheus", "usr/bin/promtool")}
+UNPACKED = {
+    "promtool": ("prometheus", "usr/bin/promtool"),
+    "docker-registry": ("docker-registry", "usr/bin/docker-registry"),
+}
 # To make the order service's image and to push it.
 IMAGE = {
     "mmdebstrap": "mmdebstrap",

@@ -5,9 +5,11 @@ from __future__ import annotations
 from pathlib import Path
 
 import rich_click as click
+from click.core import ParameterSource
 
 from freehold import backup_commands, image_names
 from freehold.command import Command
+from freehold.errors import WrongValueError
 from freehold.options import INVENTORY, JSON
 from freehold.parameters import Argument, CommandLine, Option, Text
 
@@ -96,11 +98,14 @@ def _run(inventory: str, service: str, schedule: str, words: tuple[str, ...]) ->
     cls=Command,
     panel=PANEL,
     params=[
-        Argument(["service"], envvar="SERVICE", example="hello", help="Service, or several that share the image."),
+        Argument(
+            ["service"], envvar="SERVICE", default="", example="hello", help="Service, or several that share the image."
+        ),
         Argument(
             ["image"],
             envvar="IMAGE",
             type=IMAGE,
+            default="",
             example="hello",
             help="Name for the archive's image, REGISTRY/REPOSITORY:TAG, or REPOSITORY@sha256:DIGEST.",
         ),
@@ -112,15 +117,46 @@ def _run(inventory: str, service: str, schedule: str, words: tuple[str, ...]) ->
             help="OCI archive with the image. Not needed if a registry has the image.",
         ),
         Option(["--canary"], envvar="CANARY", is_flag=True, help="Try the image on one host first."),
+        Option(
+            ["--compose"],
+            envvar="COMPOSE",
+            type=click.Path(resolve_path=True, path_type=Path),
+            default=".",
+            example="../shop",
+            is_usual=False,
+            help="Compose file to deploy instead of one service, or its folder. The default is the current folder.",
+        ),
+        Option(["--check"], envvar="CHECK", is_flag=True, is_usual=False, help="Only print the plan for that file."),
+        Option(["--yes"], envvar="YES", is_flag=True, is_usual=False, help="Agree to that plan without a question."),
         INVENTORY,
     ],
 )
-def _deploy(inventory: str, service: str, image: str, archive: str | None, canary: bool) -> None:
-    """Deploy an image of a service, one host after the other."""
+def _deploy(
+    *,
+    inventory: str,
+    service: str,
+    image: str,
+    archive: str | None,
+    canary: bool,
+    compose: Path,
+    check: bool,
+    yes: bool,
+) -> int:
+    """Deploy an image of a service, or a Compose file, one host after the other."""
     from freehold import up
+    from freehold.compose import deploy
 
+    if not (service or image or archive or canary):
+        return deploy.run(inventory, compose, check=check, yes=yes)
+    context = click.get_current_context()
+    if not (service and image):
+        missing = next(one for one in context.command.params if one.name == ("image" if service else "service"))
+        raise click.MissingParameter(ctx=context, param=missing)
+    if check or context.get_parameter_source("compose") == ParameterSource.COMMANDLINE:
+        raise WrongValueError("check" if check else "compose", "works only without a service and an image")
     named = {"archive": archive} if archive else {}
     up.play(inventory, "deploy", variables={"service": service, "image": image, "canary": canary, **named})
+    return 0
 
 
 @click.command(

@@ -18,9 +18,14 @@ def with_defaults(service: dict[str, Any]) -> dict[str, Any]:
     return {"kind": "web" if routes else "worker", **optional, **given, "routes": routes}
 
 
+def with_compose(services: list[Any], projects: dict[str, list[dict[str, Any]]]) -> list[Any]:
+    """Return the entries of `services`, and those of Compose projects."""
+    return [*services, *(entry for entries in projects.values() for entry in entries)]
+
+
 class FilterModule:
     """The filters of this file."""
 
     def filters(self) -> dict[str, Any]:
         """Return them by name."""
-        return {"with_defaults": with_defaults}
+        return {"with_defaults": with_defaults, "with_compose": with_compose}

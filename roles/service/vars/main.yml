@@ -80,7 +80,7 @@ __service_purge: []
 __service_absent: []
 
 __service_numbers: "{{ __service_all | map(attribute='number') }}"
-__service_names: "{{ services | map(attribute='name') }}"
+__service_names: "{{ __service_all | map(attribute='name') }}"
 __service_webs: "{{ __service_all | selectattr('kind', 'eq', 'web') }}"
 __service_workers: "{{ __service_all | rejectattr('kind', 'eq', 'web') }}"
 __service_checked: "{{ __service_all | selectattr('health') }}"

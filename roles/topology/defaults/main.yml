@@ -281,12 +281,15 @@ topology_service_images: {}
 # The services that the platform runs (docs/reference/services.md). The default is the sample shop. To add a service of
 # your own: "{{ topology_order_services + [{name: ...}] }}".
 services: "{{ topology_order_services }}"
-# The same services with all keys, for roles to read.
+# Further entries, by project. `freehold deploy` writes them from Compose files.
+topology_compose_services: {}
+# All these services with all keys, for roles to read.
 topology_services: >-
   {{ [{'archive': '', 'hosts': 'app', 'replicas': 1, 'port': 0, 'health': '', 'metrics': '',
        'drain_seconds': 10, 'memory_mb': 256, 'cpus': 1.0, 'settings': {}, 'secrets': [], 'egress': [],
        'command': [], 'pre_deploy': [], 'pre_deploy_secrets': [], 'routes': [], 'scaling': {}}]
-     | product(services | freehold.platform.numbered(topology_state_dir))
+     | product(services | freehold.platform.with_compose(topology_compose_services)
+     | freehold.platform.numbered(topology_state_dir))
      | map('combine') | map('freehold.platform.settings_as_written')
      | map('freehold.platform.with_defaults') | map('freehold.platform.with_needs')
      | map('freehold.platform.with_other_keys', [orders_field_keys_other | default(''),
@@ -295,7 +298,8 @@ topology_services: >-
 external: {}
 # The databases, queues, buckets and clients that `needs` ask for, without passwords.
 topology_needs: >-
-  {{ services | freehold.platform.numbered(topology_state_dir)
+  {{ services | freehold.platform.with_compose(topology_compose_services)
+     | freehold.platform.numbered(topology_state_dir)
      | freehold.platform.all_needs(topology_url, external) }}
 # The Valkeys that services have for themselves, and the hosts that each have a copy of all of them.
 topology_own_valkeys: "{{ topology_needs | freehold.platform.own_valkeys(topology_ports) }}"

@@ -792,6 +792,11 @@ argument_specs:
               max: 4
               metrics: [{name: cpu, target: 0.7}]
               up: {window_seconds: 30}
+      topology_compose_services:
+        description: >-
+          Further entries like those of C(services), by project. C(freehold deploy) writes them from Compose files.
+        type: dict
+        default: {}
       topology_services:
         description: The entries of C(services) with all keys, for roles to read.
         type: list
@@ -800,7 +805,8 @@ argument_specs:
           {{ [{'archive': '', 'hosts': 'app', 'replicas': 1, 'port': 0, 'health': '', 'metrics': '',
                'drain_seconds': 10, 'memory_mb': 256, 'cpus': 1.0, 'settings': {}, 'secrets': [], 'egress': [],
                'command': [], 'pre_deploy': [], 'pre_deploy_secrets': [], 'routes': [], 'scaling': {}}]
-             | product(services | freehold.platform.numbered(topology_state_dir))
+             | product(services | freehold.platform.with_compose(topology_compose_services)
+             | freehold.platform.numbered(topology_state_dir))
              | map('combine') | map('freehold.platform.settings_as_written')
              | map('freehold.platform.with_defaults') | map('freehold.platform.with_needs')
              | map('freehold.platform.with_other_keys', [orders_field_keys_other | default(''),
@@ -815,7 +821,8 @@ argument_specs:
         description: The databases, queues, buckets and clients that services need, for roles to read.
         type: dict
         default: >-
-          {{ services | freehold.platform.numbered(topology_state_dir)
+          {{ services | freehold.platform.with_compose(topology_compose_services)
+             | freehold.platform.numbered(topology_state_dir)
              | freehold.platform.all_needs(topology_url, external) }}
       topology_own_valkeys:
         description: The Valkeys that services have for themselves, with their ports, for roles to read.
