@@ -101,7 +101,7 @@ class Commands(RichGroup):
         return list(self.commands)
 
 
-def hint(name: str, **values: str) -> str:
+def hint(name: str, /, **values: str) -> str:
     """Return a command to type next, the way the user typed the current one: `make logs SERVICE=keycloak`."""
     from freehold.cli import freehold  # noqa: PLC0415  (the modules that give hints are those that its commands run)
 
