@@ -31,7 +31,7 @@ CONNECT = "import os, psycopg, time; c = psycopg.connect(os.environ['DATABASE_UR
 SERVE = "mkdir /srv/desk && printf Hello >/srv/desk/index.html && exec python3 -m http.server 80 --directory /srv"
 # What confines a container, as its own process sees it.
 CONFINEMENT = (
-    "grep -E '^(Cap|NoNewPrivs|Seccomp:|Groups|Uid)' /proc/self/status; cat /proc/self/gid_map; "
+    "grep -E '^(Cap|NoNewPrivs|Seccomp:|Groups|Uid)' /proc/1/status; cat /proc/self/gid_map; "
     "awk '{print $2, substr($4, 1, 2)}' /proc/mounts | sort"
 )
 RARELY = "0 0 29 2 *"
@@ -126,7 +126,7 @@ def test_a_secret_arrives_as_written_and_only_at_its_service(site: Site) -> None
 
 def test_a_command_is_the_owner_and_confined_like_a_replica(site: Site) -> None:
     assert freehold("run", NAME, "--", *sql("SELECT user", "print(*r.fetchone())")) == f"{NAME}_owner\n"
-    assert freehold("run", NAME, "--", "sh", "-c", 'cat; echo "$ENTERED$0"', ODD, stdin="in") == f"inyes{ODD}\n"
+    assert freehold("run", NAME, "--", "sh", "-c", 'cat; printf %s "$ENTERED$0"', ODD, stdin="in") == f"inyes{ODD}"
     assert outcome(site, "run", NAME, "--", "sh", "-c", "exit 7").returncode == 7
     with ThreadPoolExecutor() as pool:
         words = (NAME, "--", "sh", "-c", f"sleep 5; {CONFINEMENT}")
