@@ -243,7 +243,7 @@ tests:
         exp_alerts:
           - exp_labels: {service: shop, schedule: report, severity: warning}
             exp_annotations:
-              dashboard: /d/freehold-service?var-service=shop
+              dashboard: /d/freehold-service
               runbook: docs/runbooks/ScheduleFails.md
               summary: "The last run of the schedule report of shop failed (hosts that report it: 2)."
       - {eval_time: 8m, alertname: ScheduleFails, exp_alerts: []}

@@ -42,6 +42,7 @@ scaling = _module("ansible/plugins/filter/scaling.py")
 for imported in ("service_record", "service_host"):
     _module(f"ansible/plugins/module_utils/{imported}.py")
 autoscaler = _module("roles/autoscaler/files/autoscaler.py")
+_module("roles/service/files/schedule_record.py")
 replicas = _module("roles/service/files/replicas.py")
 
 
@@ -675,7 +676,7 @@ def test_of_hosts_that_are_dead_the_others_have_the_replicas(count: int, away: l
         patch.setattr(replicas, "remembered_spread", lambda: spread)
         entry = {"name": "orders-api", "hosts": list(HOSTS), "min": POLICY["min"], "max": POLICY["max"]}
         entry |= {"kind": "web", "network": "10.0.1", "port": 8080, "health": "/", "drain_seconds": 1}
-        config = {"record": {}, "socket": "", "services": [entry]}
+        config = {"record": {}, "runs": {}, "socket": "", "services": [entry]}
         kept = [replicas.Keeper(config | {"host": host}).service("orders-api").replicas for host in HOSTS]
     assert kept == shares
 

@@ -41,7 +41,7 @@ groups:
           summary: >-
             The last run of the schedule {{ $labels.schedule }} of {{ $labels.service }} failed (hosts that report it:
             {{ $value }}).
-          dashboard: "{{ $externalLabels.grafana }}/d/freehold-service?var-service={{ $labels.service }}"
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-service"
           runbook: docs/runbooks/ScheduleFails.md
       - alert: ReplicasAtMost
         expr: max by (service) (freehold:replicas_desired) > on (service) max by (service) (freehold_replicas_most)
