@@ -6,7 +6,8 @@ from dataclasses import dataclass
 
 from ansible.module_utils.parsing.convert_bool import boolean
 
-from freehold import history, playbooks
+from freehold import history, image_names, playbooks
+from freehold.command import hint
 from freehold.progress import notes
 
 
@@ -31,12 +32,22 @@ def due(inventory: str) -> list[Deploy]:
     if not following:
         return []
     answers = playbooks.answers(inventory, history.HOSTS, "history").values()
-    declared = next((answer["declared"] for answer in answers if "declared" in answer), None)
-    if declared is None:
+    record = next((answer for answer in answers if "declared" in answer), None)
+    if record is None:
         notes.print("The hosts are new, or etcd does not answer. Services that already run keep their images.")
         return []
     groups: dict[tuple[str, str], list[str]] = {}
     for one in following:
-        if declared.get(one["name"], one["image"]) != one["image"]:
+        if one["name"] not in record["declared"]:
+            if running := record["images"].get(one["name"]):
+                deploy = hint(
+                    "deploy", service=one["name"], image=one["image"], archive=one["archive"], inventory=inventory
+                )
+                notes.print(
+                    f"{one['name']} keeps {running}. If its `image` has changed, run once: {deploy}", markup=False
+                )
+        elif record["declared"][one["name"]] != one["image"]:
             groups.setdefault((one["image"], one["archive"]), []).append(one["name"])
+    for image, archive in groups:
+        image_names.resolve(image, archive, [])  # refuses a mistyped tag before the hosts get its settings
     return [Deploy(names, *source) for source, names in groups.items()]

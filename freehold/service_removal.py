@@ -18,7 +18,7 @@ def remove(inventory: str, service: str, *, delete_data: bool, confirm: str) -> 
     if not delete_data:
         if is_listed:
             raise UserError(f"First remove {service} from `services` in inventories/{inventory}.")
-        up.play(inventory, "validate", "site")
+        up.converge(inventory)
         print(f"{service} does not run. Its data stays. To delete it:")
         print(f"    {hint('remove', service=service, delete_data='1', inventory=inventory)}")
         return
@@ -29,7 +29,7 @@ def remove(inventory: str, service: str, *, delete_data: bool, confirm: str) -> 
         f"were made by hand. Keys and messages are in no backup.{kept}"
     )
     name = restore.confirmed(inventory, confirm, warning)
-    up.play(inventory, "validate", "site")
+    up.converge(inventory)
     recap = up.play(inventory, "remove", variables={"service": service, "confirm": name})
     if any(host.changed for host in recap.values()):
         print(f"The data of {service} is deleted.")

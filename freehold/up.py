@@ -161,7 +161,7 @@ def _site(run: Run, current: Phase) -> None:
         shutil.copyfile(run.state / "images.json", deployed)
     # Until the deploy: an image may not know the settings of the next one.
     deploying = list(ORDER_SERVICES) if run.deploys_shop and _images(run, "images") != _images(run, "deployed") else []
-    run.deploys = changed_images.due(run.inventory)
+    run.deploys = [] if run.recovers else changed_images.due(run.inventory)
     deploying += [name for deploy in run.deploys for name in deploy.services]
     more = ("-e", json.dumps({"service_deploying": deploying})) if deploying else ()
     recover = ("-e", "recover=true") if run.recovers else ()

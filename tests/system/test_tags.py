@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from freehold import changed_images, service_numbers
+from freehold.errors import UserError
 from freehold.lab import hosts
 from freehold.lab.podman import podman
 from tests.support import deploys, images, people, watch
@@ -92,9 +93,11 @@ def test_a_tag_is_resolved_when_it_is_deployed_and_only_then(site: Site, vendor:
     assert running(site) == {moved}
     assert first in freehold("history", NAME)
 
-    following = vendor.publish("1.6", "following")
     added["tagged"] = entry | {"memory_mb": 64, "image": f"{REPOSITORY}:1.6"}
     variables_file(site).write_text(json.dumps(added), encoding="utf-8")
+    with pytest.raises(UserError, match="Check its name"):
+        changed_images.due(site.inventory)
+    following = vendor.publish("1.6", "following")
     freehold("converge", seconds=SECONDS)
     assert running(site) == {following}
 
