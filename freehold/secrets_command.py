@@ -59,7 +59,7 @@ ACTIONS = {
             envvar="LATER",
             is_flag=True,
             is_usual=False,
-            help="Only change the vault. The next converge delivers the secret.",
+            help="Only change the vault. The next converge or deploy delivers the secret.",
         ),
         Option(
             ["--confirm"],

@@ -141,6 +141,9 @@ class Named:
         for key in ("settings", "secrets", "pre_deploy_secrets"):
             if self.name in entry[key]:
                 raise UserError(f"{self.service} has {self.name} in its `{key}`. Remove it there first.")
+        if entry["needs"]:  # which set variables, too
+            trial = {self.service: {self.name: [Secret(1, GIVEN, "", "", "trial").stored()]}}
+            up.play(self.inventory, "validate", variables={VARIABLE: trial})
 
     def _apply(self, value: str, state: str) -> None:
         store(self.inventory, {self.service: {self.name: value}}, state)

@@ -111,6 +111,8 @@ def test_a_secret_arrives_as_written_and_only_at_its_service(site: Site) -> None
     other = freehold("run", NIGHTLY, "--", "sh", "-c", "env; ls /run/secrets")
     assert "DATABASE_URL" in other
     assert "API_KEY" not in other
+    assert "so does its `needs`" in outcome(site, "secrets", "rotate", NAME, "DATABASE_URL", "--later").stderr
+    assert "DATABASE_URL" not in freehold("secrets", "list")
     assert freehold("secrets", "show", NAME, "SIGNING_KEY") == KEY
 
     def missing() -> list[str]:

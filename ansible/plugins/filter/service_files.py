@@ -123,9 +123,13 @@ def service_files(
             {"content": settings, "dest": f"{home}/settings.env", "mode": "0640"},
         ]
         shared = [f"{home}/settings.env"]
-        if variables := {key: one.value for key, one in own.items() if one.is_variable}:
+        if own:
+            # With all names, so that the replicas are also replaced when a secret leaves that is only a file.
+            variables = f"# {' '.join(sorted(own))}\n" + _lines(
+                {key: one.value for key, one in own.items() if one.is_variable}
+            )
             shared.append(f"{home}/secrets.env")
-            files.append({"content": _lines(variables), "dest": shared[-1], "mode": "0600", "secret": True})
+            files.append({"content": variables, "dest": shared[-1], "mode": "0600", "secret": True})
         else:
             absent.append(f"{home}/secrets.env")
         for folder, end, image in ((used, "@", images[name]), (ONE_OFF_FOLDER, "-pre-deploy", pre_deploy_images[name])):
