@@ -25,9 +25,9 @@ class Timers:
         """Start timers, also after each boot."""
         self._run(["systemctl", "enable", "--now", *timers], check_rc=True)
 
-    def surplus(self) -> list[str]:
+    def surplus(self, service: str = "*") -> list[str]:
         """Return the units of schedules that were removed or have other times."""
-        found = {name for kind in ("timer", "service") for name in glob.glob(f"svc-*.*.{kind}", root_dir=UNITS)}
+        found = {name for kind in ("timer", "service") for name in glob.glob(f"svc-{service}.*.{kind}", root_dir=UNITS)}
         return sorted(found - {*self._wanted, *self._wanted.values()})
 
     def remove(self, units: list[str]) -> None:

@@ -196,7 +196,12 @@ class Host:
         if (timers := self._timers.stopped()) and self._do(f"started {', '.join(timers)}"):
             self._pull()
             self._timers.start(timers)
+        self._remove_timers("*")
         self._record(first)
+
+    def _remove_timers(self, service: str) -> None:
+        if (timers := self._timers.surplus(service)) and self._do(f"removed {', '.join(timers)}"):
+            self._timers.remove(timers)
 
     def _record(self, first: list[Service]) -> None:
         platform = self._module.params["platform"]
@@ -216,8 +221,6 @@ class Host:
         return [unit for unit in (service.unit(r) for r in range(1, service.replicas + 1)) if unit in started]
 
     def _retire(self) -> None:
-        if (timers := self._timers.surplus()) and self._do(f"removed {', '.join(timers)}"):
-            self._timers.remove(timers)
         # A network cannot change while containers use it. So a service with a new number starts like a new one.
         staying = {service.name for service in self._services if not self._units.has_moved(service)}
         wanted = [unit for unit, (service, _) in self._wanted().items() if service.name in staying]
@@ -225,6 +228,7 @@ class Host:
         if surplus and self._do(f"stopped {', '.join(surplus)}"):
             stop_after_last_request(self._units, self._proxy, self._services, surplus)
         for name in sorted(self._units.known() - staying):
+            self._remove_timers(name)
             if self._do(f"removed the service {name}"):
                 self._units.forget(name)
 
