@@ -200,6 +200,9 @@ def test_a_deploy_key_deploys_its_service_and_does_nothing_else(site: Site, tmp_
 
 def test_a_schedule_runs_once_each_time_and_never_next_to_itself(site: Site) -> None:
     watch.wait_for(lambda: [] if len(minutes(site, "long")) > 1 else ["the second run has not begun"])
+    # Like timers that fire late.
+    site.ask_all(site.groups["app"], f"sudo systemctl start --wait svc-{NIGHTLY}.tick svc-{NIGHTLY}.picky")
+    assert "not one of its times" in site.ask(site.groups["app"][0], f"sudo journalctl -I -u svc-{NIGHTLY}.picky")
     for name, step in (("tick", 1), ("long", 2)):
         found = minutes(site, name)
         assert found == list(range(found[0], found[-1] + 1, step))

@@ -23,7 +23,7 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 from job_container import Container
-from schedule_record import BEAT_SECONDS, INTERRUPTED, SILENCE_SECONDS, WORKED, Run, Runs
+from schedule_record import BEAT_SECONDS, INTERRUPTED, RUNNING, SILENCE_SECONDS, WORKED, Run, Runs
 from service_host import FailedError
 from service_record import RecordUnreachableError
 
@@ -66,11 +66,17 @@ class Schedule:
         self._output = ["--pipe"] * is_shown
         self._mine = Run()
 
+    def is_due(self, minute: int) -> bool:
+        """Return whether this is one of its times. The timer of a host that was paused fires late."""
+        ask = ["systemd-analyze", "calendar", f"--base-time=@{minute - 1}", *self._entry["events"]]
+        following = subprocess.check_output(ask, text=True, env={**os.environ, "TZ": "UTC"})
+        return time.strftime("%Y-%m-%d %H:%M:00 UTC", time.gmtime(minute)) in following
+
     def run(self, due: float) -> bool:
         """Return whether this host got the run, and the command worked."""
         host = _config()["host"]
         self._mine = _recorded(lambda runs: runs.claim(self._key, due, host), SILENCE_SECONDS)
-        if (self._mine.due, self._mine.host) != (due, host):
+        if (self._mine.due, self._mine.host, self._mine.state) != (due, host, RUNNING):
             if self._mine.due != due:
                 _say(f"{self._key} does not start, because {self._mine.host} has another run of it.")
             return False
@@ -126,8 +132,12 @@ def run(service: str, *command: str) -> int:
 
 def due(service: str, name: str) -> int:
     """Run a schedule for its timer. A failed command is no fault of this host, and only shows in the record."""
-    elapsed = int(os.environ.get("TRIGGER_TIMER_REALTIME_USEC", "0")) / 1e6 or time.time()
-    Schedule(service, name).run(elapsed - elapsed % 60)
+    # Not TRIGGER_TIMER_REALTIME_USEC: systemd 257 repeats its first value until the next reload.
+    schedule, minute = Schedule(service, name), int(time.time()) // 60 * 60
+    if schedule.is_due(minute):
+        schedule.run(minute)
+    else:
+        _say(f"{service}/{name} does not start, because this minute is not one of its times.")
     return 0
 
 
