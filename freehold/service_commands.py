@@ -149,6 +149,7 @@ def _deploy(
     if not (service or image or archive or canary):
         return deploy.run(inventory, compose, check=check, yes=yes)
     context = click.get_current_context()
+    assert context is not None
     if not (service and image):
         missing = next(one for one in context.command.params if one.name == ("image" if service else "service"))
         raise click.MissingParameter(ctx=context, param=missing)
