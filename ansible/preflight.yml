@@ -111,7 +111,9 @@
         msg: >-
           {{ inventory_hostname }}: the package sources do not work: {{ __preflight.survey.packages }}. Correct
           /etc/apt, or let the host reach them.
-      - that: __preflight_login == {} or __preflight_login.address is ansible.utils.in_any_network(__preflight_ways_in)
+      - that: >-
+          __preflight_login == {}
+          or __preflight_login.address is freehold.platform.in_any_network(__preflight_ways_in)
         msg: >-
           {{ inventory_hostname }}: Ansible connects from {{ __preflight_login.address }}, but the firewall will allow
           SSH only from {{ __preflight_ways_in | join(', ') }}. Add the address to topology_controller_networks. If you

@@ -236,7 +236,7 @@ class _Memory(TemplateEngine):
     def __deepcopy__(self, memo: object) -> _Memory:
         """Return the engine itself, because a copy would contain all variables.
 
-        Tests such as in_any_network copy lists, and a list refers to its engine.
+        Some tests and Ansible's check of types copy lists, and a list refers to its engine.
         """
         return self
 

@@ -129,7 +129,8 @@ __base_ssh_question: >-
   | sed -n 's/^user //p'
 # Whether Ansible may run on this host. Operators may then forward their SSH agent to it.
 __base_ssh_is_controller: >-
-  {{ topology_addresses[inventory_hostname] is ansible.utils.in_any_network([topology_controller_networks] | flatten) }}
+  {{ topology_addresses[inventory_hostname]
+     is freehold.platform.in_any_network([topology_controller_networks] | flatten) }}
 __base_ssh_advice: >-
   Log in with a key (ssh-copy-id copies it). If Ansible logs in as root, set ansible_user to root in the inventory.
   If your SSH client needs other settings, add them to base_ssh_settings.

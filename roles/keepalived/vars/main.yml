@@ -38,7 +38,7 @@ __keepalived_rules:
       is '{{ topology_vip }}'). If users reach the edge hosts by DNS instead, leave it empty and set topology_url.
   - that: >-
       keepalived_claim | length > 0 or topology_vip is not match('\d+\.\d+\.\d+\.\d+$') or topology_vip is
-      ansible.utils.in_any_network(topology_tier_networks.edge)
+      freehold.platform.in_any_network(topology_tier_networks.edge)
     msg: >-
       topology_vip must be in the edge network, {{ topology_tier_networks.edge | join(', ') }} (it is
       {{ topology_vip }}). Choose a free address there, or correct topology_tier_networks.edge. If it is a floating
