@@ -11,8 +11,10 @@ playbook at a time changes an environment, and an inventory that cannot be read 
 
 from __future__ import annotations
 
+import gc
 import os
 import sys
+from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -24,7 +26,7 @@ from ansible import constants
 try:
     if os.environ.get("ANSIBLE_STRATEGY") == "linear":
         raise ImportError("Mitogen is turned off")
-    from ansible_mitogen import affinity, planner, transport_config
+    from ansible_mitogen import affinity, module_finder, planner, transport_config
     from ansible_mitogen.plugins.strategy.mitogen_linear import StrategyModule as Linear
 except ImportError:
     from ansible.plugins.strategy.linear import StrategyModule as Linear
@@ -36,6 +38,9 @@ else:
     # Before a module of a collection, Mitogen reads the versions of all installed collections, again for each task and
     # host. It does not need them: Ansible's own import hook finds what the module imports.
     planner._load_collections = lambda _invocation: None
+
+    # To find what a module imports, Mitogen compiles all of Ansible's shared code, again for each module.
+    module_finder.compile = cache(compile)
 
     _parse_python_path = transport_config.parse_python_path
 
@@ -58,6 +63,9 @@ if TYPE_CHECKING:
 LAB_HOSTS_AT_ONCE = 4
 LOCK = "one_at_a_time"
 
+# Templates create many objects that live briefly. By default, Python looks for garbage after every 700 of them.
+gc.set_threshold(50_000, 20, 20)
+
 shell_loader.add_directory(str(Path(__file__).resolve().parents[1] / "shell"))
 
 
@@ -76,6 +84,15 @@ class StrategyModule(Linear):
             del self._workers[most:]
         result: int = super().run(iterator, play_context)
         return result
+
+    def _queue_task(self, *arguments: object, **named: object) -> None:
+        """Fork the process for a task."""
+        # Otherwise the fork's garbage collector visits all inherited objects, and the kernel must copy their pages.
+        gc.freeze()
+        try:
+            super()._queue_task(*arguments, **named)
+        finally:
+            gc.unfreeze()
 
     def _secure(self, play: Play) -> None:
         """Do what Freehold's ansible.cfg does, if another one or none was read."""
