@@ -104,6 +104,18 @@ def test_other_users_of_a_host_do_not_reach_the_inner_servers(site: Site) -> Non
         site.ask(host, f"sudo -u nobody {question}")
 
 
+def test_the_servers_share_most_of_their_memory(site: Site) -> None:
+    """A fork that visits all inherited objects has its own copy of three quarters of them."""
+    script = """
+        for pid in $(pgrep --parent "$(systemctl show -P MainPID swift)" --older 5 --full swift-node | head -n 4); do
+            awk '/^Anonymous:/ {all = $2} /^Private_Dirty:/ {own = $2} END {print own / all}' /proc/$pid/smaps_rollup
+        done
+    """
+    own = [float(share) for share in site.ask(site.groups["data"][0], "sudo sh", script).split()]
+    assert len(own) == 4
+    assert min(own) < 0.6, own
+
+
 @pytest.mark.slow("three minutes", "buckets")
 def test_a_quota_limits_uploads_and_a_bucket_can_become_private(site: Site, s3: BaseClient, folder: str) -> None:
     s3.put_object(Bucket=PUBLIC, Key=f"{folder}old", Body=bytes(2 << 20))

@@ -20,8 +20,10 @@ from multiprocessing.process import BaseProcess
 from pathlib import Path
 from typing import Any
 
+from eventlet import patcher
 from swift.account.backend import AccountBroker
 from swift.account.replicator import AccountReplicator
+from swift.common import utils
 from swift.common.daemon import run_daemon
 from swift.common.ring import RingData
 from swift.common.wsgi import run_wsgi
@@ -105,6 +107,16 @@ JOBS: dict[Job, int] = {
 }
 
 
+def prepare_forks() -> None:
+    """Keep forks from visiting the objects that they inherit, which takes time and makes the kernel copy their pages.
+
+    Eventlet visits them whenever a server or job patches Python for it, and so does the garbage collector.
+    """
+    utils.monkey_patch()
+    patcher.monkey_patch = lambda **_: None
+    gc.freeze()
+
+
 def fork(job: Callable[..., object], *arguments: object) -> BaseProcess:
     """Start a process."""
     process = get_context("fork").Process(target=job, args=arguments, daemon=True)
@@ -119,7 +131,7 @@ def main() -> str:
     if not COPIED.exists():
         COPIED.touch()
     write_rings(node)
-    gc.freeze()  # or each fork would copy the pages that its garbage collector visits
+    prepare_forks()
     programs = [
         ["memcached", f"--listen={node['address']}", f"--port={node['cache_port']}", "--memory-limit=8", "--threads=1"],
         ["rsync", "--daemon", "--no-detach", f"--config={CONFIG}/rsyncd.conf"],
