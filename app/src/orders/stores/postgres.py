@@ -5,8 +5,10 @@ Reads go to a replica, or to the primary if no replica responds. Writes go to th
 
 import asyncio
 import os
+import select
 import socket
 import sys
+import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import AsyncExitStack, asynccontextmanager, contextmanager, suppress
 from functools import cached_property
@@ -23,6 +25,7 @@ from orders.telemetry import metrics
 from orders.telemetry.tracing import Attributes, sampled, span
 
 T = TypeVar("T")
+_Check = Callable[[AsyncConnection], Awaitable[bool]]
 _POSTGRESQL: Attributes = {"db.system.name": "postgresql", "db.namespace": "orders"}
 
 POOL_SECONDS = 0.4
@@ -64,9 +67,18 @@ async def allow_preparing(connection: AsyncConnection) -> None:
                 await connection.execute("DEALLOCATE ALL")
 
 
-async def _check(connection: AsyncConnection) -> None:
-    with deadline(connection, POOL_SECONDS):
+async def _is_open(connection: AsyncConnection) -> bool:
+    """Return whether the other end has kept an idle connection open. If so, there is nothing to read."""
+    poller = select.poll()
+    poller.register(connection.fileno(), select.POLLIN)
+    return not poller.poll(0)
+
+
+async def _responds(connection: AsyncConnection) -> bool:
+    with suppress(psycopg.Error), deadline(connection, POOL_SECONDS):
         await AsyncConnectionPool.check_connection(connection)
+        return True
+    return False
 
 
 class Cursor(AsyncCursor[Row]):
@@ -84,12 +96,27 @@ class Cursor(AsyncCursor[Row]):
 
 
 class _Pool(AsyncConnectionPool):
-    """A connection pool that records the wait for a connection as a span."""
+    """A connection pool that replaces broken connections, and records the wait for a connection as a span.
+
+    The base class can check connections too, but it pauses after the second broken one. A switchover breaks all.
+    """
+
+    is_usable: _Check
 
     async def getconn(self, timeout: float | None = None) -> AsyncConnection:  # noqa: ASYNC109  (the name in the base class)
         """Return a connection."""
+        give_up_at = time.monotonic() + (self.timeout if timeout is None else timeout)
         with span("wait for a connection", attributes=self._attributes):
-            return await super().getconn(timeout)
+            while True:
+                connection = await super().getconn(give_up_at - time.monotonic())
+                is_usable = False
+                try:
+                    if is_usable := await self.is_usable(connection):
+                        return connection
+                finally:
+                    if not is_usable:
+                        await connection.close()
+                        await self.putconn(connection)
 
     @cached_property
     def _attributes(self) -> Attributes:
@@ -101,10 +128,8 @@ class Database:
 
     def __init__(self, settings: Settings) -> None:
         # reconnect_timeout is short because the pool backs off until then, and would miss the end of a failover.
-        def pool(
-            name: str, url: str, *, check: Callable[[AsyncConnection], Awaitable[None]] | None
-        ) -> AsyncConnectionPool:
-            return _Pool(
+        def pool(name: str, url: str, is_usable: _Check) -> AsyncConnectionPool:
+            created = _Pool(
                 lambda: settings.conninfo(url),
                 kwargs={"autocommit": True, "cursor_factory": Cursor},
                 configure=allow_preparing,
@@ -114,13 +139,14 @@ class Database:
                 timeout=POOL_SECONDS,
                 max_lifetime=CONNECTION_SECONDS,
                 reconnect_timeout=0.5,
-                check=check,
                 open=False,
             )
+            created.is_usable = is_usable
+            return created
 
-        self._primary = pool("primary", settings.database_url, check=_check)
-        # Connections to replicas are not checked before use: if one fails, the primary is read.
-        self._replicas = pool("replicas", settings.database_ro_url, check=None) if settings.database_ro_url else None
+        self._primary = pool("primary", settings.database_url, _responds)
+        # A replica gets no extra query before each read: if it does not respond, the primary is read.
+        self._replicas = pool("replicas", settings.database_ro_url, _is_open) if settings.database_ro_url else None
         metrics.POOLS.watch("primary", self._primary.get_stats)
         if self._replicas:
             metrics.POOLS.watch("replicas", self._replicas.get_stats)
@@ -142,17 +168,24 @@ class Database:
         Raises:
             psycopg_pool.PoolTimeout, psycopg.OperationalError: the database does not respond. The client gets 503.
         """
-        if newest:
+        if newest or not self._replicas:
             return await self._run(self._primary, query)
         now = asyncio.get_running_loop().time()
-        if self._replicas and now >= self._replicas_rest_until:
+        is_resting = now < self._replicas_rest_until
+        if not is_resting:
             try:
                 return await self._run(self._replicas, query)
             except (PoolTimeout, psycopg.OperationalError):
                 self._replicas_rest_until = now + REPLICAS_REST_SECONDS
-        if self._replicas:
-            metrics.REPLICA_FALLBACKS.inc()
-        return await self._run(self._primary, query)
+        metrics.REPLICA_FALLBACKS.inc()
+        try:
+            return await self._run(self._primary, query)
+        except (PoolTimeout, psycopg.OperationalError):
+            # In a switchover one replica and the primary fail together, but the other replica responds.
+            self._replicas_rest_until = 0.0
+            if not is_resting:
+                raise
+        return await self._run(self._replicas, query)
 
     async def write(self, change: Callable[[AsyncConnection], Awaitable[T]]) -> T:
         """Run a change on the primary in a transaction, and commit it. An exception rolls it back.
