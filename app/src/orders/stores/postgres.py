@@ -68,7 +68,7 @@ async def allow_preparing(connection: AsyncConnection) -> None:
 
 
 async def _is_open(connection: AsyncConnection) -> bool:
-    """Return whether the other end has kept an idle connection open. If so, there is nothing to read."""
+    """Return whether an idle connection is still open. Its socket becomes readable when the other end closes it."""
     poller = select.poll()
     poller.register(connection.fileno(), select.POLLIN)
     return not poller.poll(0)
@@ -98,7 +98,7 @@ class Cursor(AsyncCursor[Row]):
 class _Pool(AsyncConnectionPool):
     """A connection pool that replaces broken connections, and records the wait for a connection as a span.
 
-    The base class can check connections too, but it pauses after the second broken one. A switchover breaks all.
+    The base class's own check pauses after the second broken connection, and a switchover breaks all of them.
     """
 
     is_usable: _Check
@@ -109,12 +109,12 @@ class _Pool(AsyncConnectionPool):
         with span("wait for a connection", attributes=self._attributes):
             while True:
                 connection = await super().getconn(give_up_at - time.monotonic())
-                is_usable = False
+                passed = False
                 try:
-                    if is_usable := await self.is_usable(connection):
+                    if passed := await self.is_usable(connection):
                         return connection
                 finally:
-                    if not is_usable:
+                    if not passed:
                         await connection.close()
                         await self.putconn(connection)
 
@@ -164,6 +164,8 @@ class Database:
 
     async def read(self, query: Callable[[AsyncConnection], Awaitable[T]], *, newest: bool = False) -> T:
         """Run a read-only query. With `newest`, run it on the primary, because a replica may lag behind.
+
+        Otherwise it tries a replica, then the primary. For a second after a replica has failed, the order is reversed.
 
         Raises:
             psycopg_pool.PoolTimeout, psycopg.OperationalError: the database does not respond. The client gets 503.
