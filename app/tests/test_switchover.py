@@ -1,10 +1,9 @@
 """In a switchover the proxy cuts connections to PostgreSQL, and for some seconds there is no primary."""
 
 import asyncio
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
 
-import psycopg
 import pytest
 from psycopg import AsyncConnection
 from psycopg_pool import PoolTimeout
@@ -14,6 +13,8 @@ from orders.stores import postgres
 from service import Platform
 
 CONNECTIONS = 4
+# Two databases of one server. The name shows which pool a connection is from.
+PRIMARY, REPLICA = "orders", "postgres"
 
 
 @pytest.fixture(autouse=True)
@@ -27,8 +28,11 @@ def patient(monkeypatch: pytest.MonkeyPatch) -> None:
 @asynccontextmanager
 async def opened(platform: Platform, *, has_primary: bool) -> AsyncIterator[postgres.Database]:
     """Connect without the pooler, so that PostgreSQL can cut the connections."""
-    url, nowhere = platform.postgres.url(platform.postgres.port), platform.postgres.url(port=1)
-    urls = {"ORDERS_DATABASE_URL": url if has_primary else nowhere, "ORDERS_DATABASE_RO_URL": url}
+    server = platform.postgres
+    urls = {
+        "ORDERS_DATABASE_URL": server.url(server.port if has_primary else 1, PRIMARY),
+        "ORDERS_DATABASE_RO_URL": server.url(server.port, REPLICA),
+    }
     database = postgres.Database(Settings.from_environment(platform.environment | urls))
     async with database.lifespan(None):
         yield database
@@ -62,15 +66,39 @@ def test_idle_connections_that_were_cut_fail_no_request(platform: Platform, on_p
     assert len({*before, after}) == CONNECTIONS + 1
 
 
-def test_without_a_primary_a_replica_is_read_again_right_after_one_failed(platform: Platform) -> None:
-    async def interrupted(connection: AsyncConnection) -> int:
-        cut(platform, [await backend(connection)])
+def cut_once(platform: Platform, tried: list[str]) -> Callable[[AsyncConnection], Awaitable[int]]:
+    """Return a query that loses its first connection, and records each database that it runs on."""
+
+    async def query(connection: AsyncConnection) -> int:
+        tried.append(connection.info.dbname)
+        if len(tried) == 1:
+            cut(platform, [connection.info.backend_pid])
         return await backend(connection)
 
-    async def next_read() -> int:
-        async with opened(platform, has_primary=False) as database:
-            with pytest.raises((PoolTimeout, psycopg.OperationalError)):
-                await database.read(interrupted)
-            return await database.read(backend)
+    return query
 
-    assert asyncio.run(next_read()) > 0
+
+def test_without_a_primary_a_replica_is_read_again_right_after_one_failed(platform: Platform) -> None:
+    tried: list[str] = []
+
+    async def read_twice() -> None:
+        async with opened(platform, has_primary=False) as database:
+            with pytest.raises(PoolTimeout):
+                await database.read(cut_once(platform, tried))
+            await database.read(cut_once(platform, tried))
+
+    asyncio.run(read_twice())
+    assert tried == [REPLICA, REPLICA]
+
+
+def test_a_read_returns_to_the_replicas_when_the_primary_fails_after_them(platform: Platform) -> None:
+    first: list[str] = []
+    second: list[str] = []
+
+    async def read_twice() -> None:
+        async with opened(platform, has_primary=True) as database:
+            for tried in (first, second):
+                await database.read(cut_once(platform, tried))
+
+    asyncio.run(read_twice())
+    assert (first, second) == ([REPLICA, PRIMARY], [PRIMARY, REPLICA])
