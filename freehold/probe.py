@@ -319,6 +319,9 @@ def service(name: str, *needs: str) -> dict[str, Any]:
     for path in glob.glob(f"/etc/containers/systemd/freehold/svc-{name}@.container"):
         with open(path, encoding="utf-8") as file:
             answers["image"] = file.read().partition("\nImage=")[2].split()[0].partition("/")[2]
+    if os.path.exists(f"/etc/freehold/services/{name}/task.json"):
+        with open(f"/etc/freehold/services/{name}/user.json", encoding="utf-8") as file:
+            answers["image"] = json.load(file)["image"]
     if glob.glob(f"/etc/systemd/system/svc-{name}.*.timer"):
         answers["schedules"] = tell(lambda: json.loads(run("/usr/local/lib/freehold/replicas/jobs.py", "list", name)))
     named = dict(need.split(":") for need in needs)

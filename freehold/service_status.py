@@ -110,7 +110,9 @@ def show(inventory: str, name: str, *, as_json: bool) -> int:
         running = {host: sum(state == "running" for state in units.values()) for host, units in found.replicas.items()}
         lines = {
             "image": ", ".join(found.images),
-            "replicas": ", ".join(f"{count} on {host}" for host, count in running.items()),
+            "runners" if service["task"] else "replicas": ", ".join(
+                f"{count} on {host}" for host, count in running.items()
+            ),
             **found.needs,
         }
         for label, text in lines.items():

@@ -247,3 +247,18 @@ tests:
               runbook: docs/runbooks/ScheduleFails.md
               summary: "The last run of the schedule report of shop failed (hosts that report it: 2)."
       - {eval_time: 8m, alertname: ScheduleFails, exp_alerts: []}
+  - name: "TaskTakesNoMessages: one host is enough"
+    interval: 1m
+    input_series:
+      - {series: 'freehold_task_consuming{instance="a", service="thumbs", queue="up"}', values: '0x15'}
+      - {series: 'freehold_task_consuming{instance="b", service="thumbs", queue="up"}', values: '1x7 0x7'}
+    alert_rule_test:
+      - {eval_time: 7m, alertname: TaskTakesNoMessages, exp_alerts: []}
+      - eval_time: 14m
+        alertname: TaskTakesNoMessages
+        exp_alerts:
+          - exp_labels: {service: thumbs, queue: up, severity: warning}
+            exp_annotations:
+              dashboard: /d/freehold-rabbitmq
+              runbook: docs/runbooks/TaskTakesNoMessages.md
+              summary: "0 hosts read the queue up of the task thumbs."

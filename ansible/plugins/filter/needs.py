@@ -12,6 +12,7 @@ from typing import Any
 
 from ansible_collections.freehold.platform.plugins.filter.external import external_needs
 from ansible_collections.freehold.platform.plugins.filter.needs_options import DEAD, OPTIONS, read_needs
+from ansible_collections.freehold.platform.plugins.filter.task_options import read_task
 
 OWNER = "_owner"
 CONNECTIONS = 10
@@ -76,21 +77,27 @@ def _database(shared: Shared) -> dict[str, Any]:
     }
 
 
+def _leading_to(queue: str) -> dict[str, Any]:
+    """Return the part of a policy that moves rejected and expired messages to a queue, without losing one."""
+    return {
+        "dead-letter-exchange": "",
+        "dead-letter-routing-key": queue,
+        "dead-letter-strategy": "at-least-once",
+        "overflow": "reject-publish",
+    }
+
+
 def _queues(shared: Shared) -> Iterator[tuple[str, dict[str, Any]]]:
     """Yield the name and the policy of each queue."""
     for name in shared.items("queues"):
-        yield (
-            name,
-            {
-                "dead-letter-exchange": "",
-                "dead-letter-routing-key": name + DEAD,
-                "dead-letter-strategy": "at-least-once",
-                "overflow": "reject-publish",
-                "delivery-limit": 20,
-            },
-        )
+        yield name, _leading_to(name + DEAD) | {"delivery-limit": 20}
         # Operators can look at a dead letter any number of times.
         yield name + DEAD, {"delivery-limit": -1}
+    yield from {
+        name: _leading_to(one["task"]["queue"]) | {"message-ttl": seconds * 1000}
+        for one in shared.options.values()
+        for name, seconds in one["task"].get("waits", [])
+    }.items()
 
 
 def _valkey(shared: Shared, numbers: Mapping[str, object]) -> dict[str, Any]:
@@ -111,14 +118,15 @@ def all_needs(services: Sequence[Mapping[str, Any]], url: str, external: object 
     problems, numbers = outside["problems"], {}
     for service in (one for one in services if isinstance(one, Mapping)):
         needs, wrong = read_needs(service)
-        problems += wrong
+        task, mistakes = read_task(service)
+        problems += wrong + mistakes
         numbers[str(service.get("name"))] = service.get("number")
         for kind, options in needs.items():
             if "from" in options:
                 continue
             more = {"callbacks": callbacks(service, options, url)} if kind == "login" else {}
             shared = found[kind].setdefault(options["name"], Shared(kind, options["name"]))
-            shared.options[str(service.get("name"))] = options | more
+            shared.options[str(service.get("name"))] = options | more | {"task": task}
     problems += [text for one in found["valkey"].values() for text in _mixed_clusters(one)]
     databases = [_database(one) for one in found["postgres"].values()]
     queues = [(one.name, *queue) for one in found["rabbitmq"].values() for queue in _queues(one)]

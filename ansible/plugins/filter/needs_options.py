@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ansible.module_utils.parsing.convert_bool import boolean
+from ansible_collections.freehold.platform.plugins.filter.task_options import QUEUE, with_task_queue
 
 NAME = "[a-z][a-z0-9-]{0,39}"
 DEAD = "-dead"
@@ -70,7 +71,7 @@ OPTIONS = {
     "rabbitmq": {
         "name": _NAME,
         "queues": Option(
-            _texts(rf"(?!amq\.)[A-Za-z0-9_][A-Za-z0-9_.-]{{0,99}}(?<!{DEAD})"),
+            _texts(QUEUE),
             f"a list of names of letters, digits and _.- that neither start with amq. nor end with {DEAD}",
         ),
     },
@@ -111,7 +112,7 @@ def _options(kind: str, given: Mapping[str, Any], place: str) -> tuple[dict[str,
 
 def read_needs(service: Mapping[str, Any]) -> tuple[dict[str, dict[str, Any]], list[str]]:
     """Return the valid needs of a service, each with its `name`, and a message for everything else."""
-    given, place = service.get("needs") or {}, f"of {service.get('name')}"
+    given, place = with_task_queue(service), f"of {service.get('name')}"
     if not isinstance(given, Mapping):
         return {}, [f"`needs` {place} must be a mapping such as {{postgres: {{}}}} (it is {given})"]
     needs, problems = {}, []

@@ -23,13 +23,14 @@ def _zones() -> dict[str, str]:
     return {name.lower(): name for name in zoneinfo.available_timezones() - {"localtime"}}
 
 
-def _read(service: str, given: object) -> dict[str, Any]:
+def _read(entry: Mapping[str, Any], given: object) -> dict[str, Any]:
     """Return a schedule with all keys and the name of its timer, or raise ValueError."""
+    service = entry["name"]
     if not isinstance(given, Mapping) or not re.fullmatch(NAME, str(given.get("name"))):
         raise ValueError(f"each of `schedules` of {service} needs a `name` like daily-report (it is {given})")
     one: dict[str, Any] = DEFAULTS | {key: value for key, value in given.items() if value is not None}
     place = f"of the schedule {one['name']} of {service}"
-    if not isinstance(one.get("command"), list) or not one["command"]:
+    if not isinstance(one.get("command"), list) or not (one["command"] or entry.get("task")):
         raise ValueError(f"`command` {place} must be a list such as [python, report.py] (it is {one.get('command')})")
     for key, allowed in LIMITS.items():
         if not re.fullmatch("[0-9]{1,9}", str(one[key])) or int(one[key]) not in allowed:
@@ -55,7 +56,7 @@ def _read(service: str, given: object) -> dict[str, Any]:
 
 def read_schedules(service: Mapping[str, Any]) -> list[dict[str, Any]]:
     """Return the schedules of a service that has no `schedule_problems`."""
-    return [_read(service["name"], one) for one in service["schedules"]]
+    return [_read(service, one) for one in service["schedules"]]
 
 
 def schedule_problems(service: Mapping[str, Any]) -> list[str]:
@@ -65,7 +66,7 @@ def schedule_problems(service: Mapping[str, Any]) -> list[str]:
     problems, names = [], set()
     for given in service["schedules"]:
         try:
-            name = _read(service["name"], given)["name"]
+            name = _read(service, given)["name"]
         except ValueError as error:
             problems.append(str(error))
         else:

@@ -63,7 +63,7 @@ def job_options(container: Mapping[str, Any]) -> list[str]:
         "--group-add=65536",
         *("--read-only", "--read-only-tmpfs=false", f"--tmpfs={TEMPORARY}:{TMPFS}"),
         *("--cap-drop=all", "--security-opt=no-new-privileges", "--pids-limit=0"),
-        f"--stop-timeout={service['drain_seconds']}",
+        f"--stop-timeout={0 if service['task'] else service['drain_seconds']}",
         f"--volume={container['folder']}:/run/secrets:ro",
         *(f"--env-file={file}" for file in [*container["environments"], *([needs["file"]] if needs else [])]),
         *(f"--add-host={name}:{service['gateway']}" for name in (needs["names"] if needs else [])),

@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from typing import Any
 
+from ansible_collections.freehold.platform.plugins.filter.task_options import with_runner
+
 
 def with_defaults(service: dict[str, Any]) -> dict[str, Any]:
     """Return a service with these defaults."""
@@ -15,7 +17,7 @@ def with_defaults(service: dict[str, Any]) -> dict[str, Any]:
     # Inventories of the first release name their first image by its digest, and rely on no deploy after a change.
     optional["deploy_on_change"] = not re.fullmatch(r"[^:]*@sha256:\w*|", str(service.get("image", "")))
     given = {key: value for key, value in service.items() if value is not None or key not in optional}
-    return {"kind": "web" if routes else "worker", **optional, **given, "routes": routes}
+    return with_runner({"kind": "web" if routes else "worker", **optional, **given, "routes": routes})
 
 
 def with_compose(services: list[Any], projects: dict[str, list[dict[str, Any]]]) -> list[Any]:

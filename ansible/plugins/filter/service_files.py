@@ -9,8 +9,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from ansible_collections.freehold.platform.plugins.filter.schedules import schedule_files
+from ansible_collections.freehold.platform.plugins.filter.schedules import UNITS, schedule_files
 from ansible_collections.freehold.platform.plugins.filter.service_container import job_options
+from ansible_collections.freehold.platform.plugins.filter.task_options import RUNNER_MB, replica_network
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 from freehold.secret_versions import Secret, current
@@ -24,6 +25,7 @@ HOME = "/etc/freehold/services"
 SECRETS_GROUP = "1{number:03d}065536"
 SPARE_FOLDER = "secrets-rotation"
 ONE_OFF_FOLDER = "pre-deploy"
+RUNNER_LINK = UNITS + "/multi-user.target.wants/svc-{}@1.service"
 
 
 @dataclass(frozen=True)
@@ -83,9 +85,31 @@ def _job(container: Mapping[str, Any], image: str) -> dict[str, Any]:
         "memory_mb": int(service["memory_mb"]),
         "cpus": float(service["cpus"]),
         "drain_seconds": int(service["drain_seconds"]),
+        "is_task": bool(service["task"]),
     }
     dest = f"{HOME}/{service['name']}/{'owner' if container['one_off'] else 'user'}.json"
     return {"content": json.dumps(described, indent=2) + "\n", "dest": dest}
+
+
+def _replicas(container: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
+    """Yield the unit of a service's replicas, or of a task's runner, and what starts it after a reboot."""
+    service = container["service"]
+    unit = f"svc-{service['name']}@"
+    if not service["task"]:
+        yield {"src": "service.container.j2", "dest": f"{QUADLETS}/{unit}.container", "vars": container}
+        # systemd generates only instances that have a link. The other replicas follow the load and need none.
+        for replica in range(1, service["least"] + 1):
+            yield {"link": f"{unit}.container", "dest": f"{QUADLETS}/{unit}{replica}.container"}
+        return
+    task = service["task"] | {
+        "command": list(map(str, service["command"] or [])),
+        "has_routes": bool(service["routes"]),
+        "listen": f"{replica_network(service, '')}.11:{service['port']}",
+    }
+    yield {"content": json.dumps(task, indent=2) + "\n", "dest": f"{HOME}/{service['name']}/task.json"}
+    yield {"src": "runner.service.j2", "dest": f"{UNITS}/{unit}.service", "vars": container}
+    if service["least"]:
+        yield {"link": f"../{unit}.service", "dest": RUNNER_LINK.format(service["name"])}
 
 
 def service_files(
@@ -132,7 +156,7 @@ def service_files(
             files.append({"content": variables, "dest": shared[-1], "mode": "0600", "secret": True})
         else:
             absent.append(f"{home}/secrets.env")
-        for folder, end, image in ((used, "@", images[name]), (ONE_OFF_FOLDER, "-pre-deploy", pre_deploy_images[name])):
+        for folder, image in ((used, images[name]), (ONE_OFF_FOLDER, pre_deploy_images[name])):
             got = _credentials(service, folder, secrets, given)
             got.files.update({key: one.value for key, one in own.items()})
             container = {
@@ -150,15 +174,12 @@ def service_files(
             directories.append({"path": got.folder, "group": group, "mode": "0750"})
             files += got.entries(service, authority, own)
             files.append(_job(container, images[name]))
-            if folder == used or service["pre_deploy"]:
-                files.append({"src": "service.container.j2", "dest": f"{unit}{end}.container", "vars": container})
+            if folder == used:
+                files += _replicas(container)
+            elif service["pre_deploy"]:
+                files.append({"src": "service.container.j2", "dest": f"{unit}-pre-deploy.container", "vars": container})
         files += schedule_files(service)
-        # After a reboot, systemd generates only instances that have a link. The other replicas follow the load and need
-        # none.
-        files += [
-            {"link": f"svc-{name}@.container", "dest": f"{unit}@{replica}.container"}
-            for replica in range(1, service["least"] + 1)
-        ]
+        absent += [RUNNER_LINK.format(name)] * (not service["least"])
     return {"files": files, "directories": directories, "purge": purge, "absent": absent}
 
 
@@ -179,7 +200,11 @@ def secret_clashes(services: list[dict[str, Any]], stored: Mapping[str, Any], ne
 
 def service_memory(services: list[dict[str, Any]]) -> int:
     """Return the memory in MiB that all replicas on a host may take, with one scheduled run for each service."""
-    return sum(int(one["memory_mb"]) * (int(one["most"]) + bool(one["schedules"])) for one in services)
+    return sum(
+        int(one["memory_mb"]) * (int(one["most"]) * one["task"].get("concurrency", 1) + bool(one["schedules"]))
+        + RUNNER_MB * bool(one["task"] and one["most"])
+        for one in services
+    )
 
 
 def keeper_services(

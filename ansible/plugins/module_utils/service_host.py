@@ -20,6 +20,8 @@ from typing import Any
 
 QUADLETS = "/etc/containers/systemd/freehold"
 HOME = "/etc/freehold/services"
+UNITS = "/etc/systemd/system"
+PROGRAMS = "/usr/local/lib/freehold/replicas"
 NETWORKS = "/etc/containers/networks"
 # A process that starts or stops replicas holds this lock: a playbook, or the program replicas.py.
 LOCK = "/run/freehold-replicas.lock"
@@ -79,6 +81,8 @@ class Service:
     drain_seconds: int
     image: str
     pre_deploy: bool
+    # Its one replica is then the runner, a program on the host.
+    is_task: bool = False
 
     @property
     def is_web(self) -> bool:
@@ -101,7 +105,8 @@ class Service:
 
     def address(self, replica: int) -> str:
         """Return the address of a replica."""
-        return f"{self.network}.{10 + replica}"
+        network = f"127.1.{self.network.rpartition('.')[2]}" if self.is_task else self.network
+        return f"{network}.{10 + replica}"
 
     def needs_changed_at(self) -> float:
         """Return when the one-off container got new needs, such as a database; 0 if it has none."""
@@ -116,6 +121,9 @@ class Service:
             *glob.glob(f"{HOME}/{self.name}/*.env"),
             *glob.glob(f"{HOME}/{self.name}/secrets*/*"),
         ]
+        if self.is_task:
+            files += [f"{UNITS}/svc-{self.name}@.service", *glob.glob(f"{PROGRAMS}/task_*.py")]
+            files += [f"{HOME}/{self.name}/{name}.json" for name in ("task", "user")]
         return max((os.stat(path).st_mtime for path in files if os.path.exists(path)), default=0)
 
 
@@ -170,7 +178,10 @@ class Units:
 
     @staticmethod
     def has_moved(service: Service) -> bool:
-        """Return whether the service's network on this host is that of another number."""
+        """Return whether this host has the service with another number, or it changes to or from a task."""
+        unit = f"svc-{service.name}@"
+        if os.path.exists(f"{QUADLETS}/{unit}.container" if service.is_task else f"{UNITS}/{unit}.service"):
+            return True
         file = Path(NETWORKS, f"svc-{service.name}.json")
         return file.exists() and json.loads(file.read_bytes())["subnets"][0]["subnet"] != f"{service.network}.0/24"
 
@@ -183,6 +194,8 @@ class Units:
         units = [f"svc-{name}.network", f"svc-{name}-pre-deploy.container"]
         for unit in units + glob.glob(f"svc-{name}@*.container", root_dir=QUADLETS):
             Path(QUADLETS, unit).unlink(missing_ok=True)
+        for unit in (f"multi-user.target.wants/svc-{name}@1.service", f"svc-{name}@.service"):
+            Path(UNITS, unit).unlink(missing_ok=True)
         self._run(["systemctl", "daemon-reload"])
         if os.path.exists(f"{NETWORKS}/svc-{name}.json"):
             code, _, err = self._run(["podman", "network", "rm", f"svc-{name}"])

@@ -3,8 +3,10 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
+from pathlib import Path
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -77,13 +79,16 @@ histories:
 """
 
 QUADLET = "/etc/containers/systemd/freehold/svc-{name}@.container"
+# A task has no such unit.
+SINGLE_RUN = "/etc/freehold/services/{name}/user.json"
 
 
 def configured(name: str) -> str:
     """Return the image that is configured on this host; empty if there is none."""
     path = QUADLET.format(name=name)
     if not os.path.exists(path):
-        return ""
+        other = Path(SINGLE_RUN.format(name=name))
+        return str(json.loads(other.read_bytes())["image"]) if other.exists() else ""
     with open(path, encoding="utf-8") as file:
         found = re.search(r"^Image=[^/]+/(.+)$", file.read(), re.MULTILINE)
     return found.group(1) if found else ""

@@ -102,6 +102,7 @@ class Host:
                 drain_seconds=int(service["drain_seconds"]),
                 image=f"{platform['registry']}/{params['images'][service['name']]}",
                 pre_deploy=bool(service["pre_deploy"]),
+                is_task=bool(service.get("task")),
             )
             for service in params["services"]
         ]

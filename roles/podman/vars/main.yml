@@ -1,5 +1,7 @@
 ---
-__podman_packages: [podman, crun, netavark, uidmap, catatonit, nftables]
+# The runners of tasks need the Python packages. Here they become a part of the golden image.
+__podman_packages: [podman, crun, netavark, uidmap, catatonit, nftables,
+                    python3-pika, python3-prometheus-client, python3-waitress]
 
 __podman_registry: "registry.{{ topology_domain }}:{{ topology_ports.registry }}"
 __podman_registry_hosts: >-

@@ -7,7 +7,7 @@ import glob
 import json
 import subprocess
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -17,6 +17,8 @@ FOLDER = Path("/run/freehold-jobs")
 PUBLIC_AUTHORITIES = Path("/etc/ssl/certs/ca-certificates.crt")
 # The last numbers of their addresses. Replicas have 11 to 19.
 SLOTS = range(21, 85)
+# The job of the containers that a task's runner starts. No schedule can have this name.
+ON_EVENT = "on_event"
 
 
 @dataclass(frozen=True)
@@ -34,6 +36,7 @@ class Container:
     cpus: float
     drain_seconds: int
     registry: str
+    is_task: bool = False
 
     @classmethod
     def of(cls, service: str, login: str, registry: str) -> Container:
@@ -64,7 +67,14 @@ class Container:
 
     @contextmanager
     def running(
-        self, job: str, command: Sequence[str], systemd: Sequence[str], podman: Sequence[str] = ()
+        self,
+        job: str,
+        command: Sequence[str],
+        systemd: Sequence[str],
+        podman: Sequence[str] = (),
+        *,
+        stdin: int | None = None,
+        stdout: int | None = None,
     ) -> Iterator[subprocess.Popen[bytes]]:
         """Yield a process that ends with the command's status. The container stops with the block.
 
@@ -95,9 +105,22 @@ class Container:
                 *(f"--name={name}", f"--ip={self.network}.{slot}", *self.options, *self._trust(slot), *podman),
                 *(f"{self.registry}/{self.image}", *self.words, *command),
             ]
-            with subprocess.Popen(start) as process:
+            with subprocess.Popen(start, stdin=stdin, stdout=stdout) as process:
                 try:
                     yield process
                 finally:
-                    # This fails if the unit has ended by itself.
-                    subprocess.run(["systemctl", "stop", unit], capture_output=True, check=False)
+                    _stop(process, unit)
+
+
+def _stop(process: subprocess.Popen[bytes], unit: str) -> None:
+    """Stop the unit of a systemd-run, which may not have created it yet, or may have been killed."""
+    if process.stdout:
+        process.stdout.close()  # Podman does not end while its output waits
+    while process.poll() != 0:
+        had_ended = process.returncode is not None
+        # This fails if there is no such unit.
+        subprocess.run(["systemctl", "stop", unit], capture_output=True, check=False)
+        if had_ended:
+            return
+        with suppress(subprocess.TimeoutExpired):
+            process.wait(1)

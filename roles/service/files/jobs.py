@@ -22,7 +22,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, TypeVar
 
-from job_container import Container
+from job_container import ON_EVENT, Container
 from schedule_record import BEAT_SECONDS, INTERRUPTED, RUNNING, SILENCE_SECONDS, WORKED, Run, Runs
 from service_host import FailedError
 from service_record import RecordUnreachableError
@@ -63,7 +63,7 @@ class Schedule:
         if name not in known:
             raise FailedError(f"{service} has no schedule {name} on its hosts. It has: {', '.join(known) or 'none'}.")
         self._service, self._entry, self._key = service, known[name], f"{service}/{name}"
-        self._output = ["--pipe"] * is_shown
+        self._is_shown = is_shown
         self._mine = Run()
 
     def is_due(self, minute: int) -> bool:
@@ -88,7 +88,7 @@ class Schedule:
         return state == WORKED
 
     def _attempts(self) -> str:
-        state = self._attempt()
+        state = self._attempt(1)
         for retry in range(self._entry["retries"]):
             if state == WORKED:
                 break
@@ -96,14 +96,19 @@ class Schedule:
             while (left := again - time.monotonic()) > 0:
                 time.sleep(min(left, BEAT_SECONDS))
                 self._beat()
-            state = self._attempt()
+            state = self._attempt(retry + 2)
         return state
 
-    def _attempt(self) -> str:
+    def _attempt(self, number: int) -> str:
         began, limit = time.monotonic(), self._entry["timeout_seconds"]
         container = Container.of(self._service, "user", _config()["registry"])
-        options = [f"--property=RuntimeMaxSec={limit}", *self._output]
-        with container.running(self._entry["name"], self._entry["command"], options) as process:
+        options = [f"--property=RuntimeMaxSec={limit}", *["--pipe"] * (self._is_shown or container.is_task)]
+        podman, stdin = (["--interactive"], subprocess.PIPE) if container.is_task else ([], None)
+        with container.running(self._entry["name"], self._entry["command"], options, podman, stdin=stdin) as process:
+            if process.stdin:
+                when = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(self._mine.due))
+                with suppress(BrokenPipeError), process.stdin as event:
+                    event.write(json.dumps({"source": "schedule", "id": when, "attempt": number}).encode() + b"\n")
             while process.returncode is None:
                 try:
                     process.wait(BEAT_SECONDS)
@@ -159,16 +164,21 @@ def listed(service: str) -> int:
     return 0
 
 
+def _commands() -> list[str]:
+    """Return the units of running commands. The runner of a task ends its containers itself."""
+    found = glob.glob("invocation:svc-*.*.service", root_dir="/run/systemd/units")
+    return [name.partition(":")[2] for name in found if f".{ON_EVENT}." not in name]
+
+
 def wait(seconds: str) -> int:
     """Give running commands time to end, then stop them."""
     give_up = time.monotonic() + float(seconds)
-    while (
-        units := glob.glob("invocation:svc-*.*.service", root_dir="/run/systemd/units")
-    ) and time.monotonic() < give_up:
+    while (units := _commands()) and time.monotonic() < give_up:
         time.sleep(1)
     if units:
-        subprocess.run(["systemctl", "stop", "svc-*.*.service"], check=True)
-        print("stopped", *(unit.partition(":")[2] for unit in units))
+        # As patterns, because a unit that has just ended is no error then.
+        subprocess.run(["systemctl", "stop", *(f"{unit}*" for unit in units)], check=True)
+        print("stopped", *units)
     return 0
 
 

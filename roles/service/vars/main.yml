@@ -207,7 +207,8 @@ __service_rules:
   - that: __service_memory_mb | int <= memory_mb | int
     msg: >-
       services: the replicas on {{ inventory_hostname }} may take {{ __service_memory_mb }} MB together, but memory_mb
-      of the host is {{ memory_mb }}. Lower `memory_mb` or `replicas` of a service, or give the host more memory.
+      of the host is {{ memory_mb }}. Lower `memory_mb`, `replicas` or `task.concurrency` of a service, or give the host
+      more memory.
   - that: __service_etcd_password | length > 0
     msg: >-
       etcd_deploy_password is empty. In the lab `make up` generates it; elsewhere set it in
@@ -245,6 +246,11 @@ __service_keeper_files:
   - {copy: jobs.py, dest: "{{ __service_keeper_dir }}/jobs.py", mode: "0755"}
   - {copy: job_container.py, dest: "{{ __service_keeper_dir }}/job_container.py"}
   - {copy: schedule_record.py, dest: "{{ __service_keeper_dir }}/schedule_record.py"}
+  - {copy: task_http.py, dest: "{{ __service_keeper_dir }}/task_http.py"}
+  - {copy: task_pool.py, dest: "{{ __service_keeper_dir }}/task_pool.py"}
+  - {copy: task_queue.py, dest: "{{ __service_keeper_dir }}/task_queue.py"}
+  - {copy: task_run.py, dest: "{{ __service_keeper_dir }}/task_run.py"}
+  - {copy: task_runner.py, dest: "{{ __service_keeper_dir }}/task_runner.py"}
   - {module_utils: service_host.py, dest: "{{ __service_keeper_dir }}/service_host.py"}
   - {module_utils: service_record.py, dest: "{{ __service_keeper_dir }}/service_record.py"}
   - {src: replicas.service.j2, dest: /etc/systemd/system/freehold-replicas.service}

@@ -992,11 +992,18 @@ argument_specs:
             type: str
             default: ''
           kind:
-            description: C(web) answers requests, C(worker) does not. The default is C(web) if it has C(routes).
+            description: >-
+              C(web) answers requests, C(worker) does not, and C(task) runs a new container for each event. The default
+              is C(web) if it has C(routes).
             type: str
             choices:
               - web
               - worker
+              - task
+          task:
+            description: What starts a task, and the limits of its runs (docs/how-to/tasks.md).
+            type: dict
+            default: {}
           hosts:
             description: Inventory group whose hosts run it.
             type: str

@@ -43,6 +43,14 @@ groups:
             {{ $value }}).
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-service"
           runbook: docs/runbooks/ScheduleFails.md
+      - alert: TaskTakesNoMessages
+        expr: sum by (service, queue) (freehold_task_consuming) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} hosts read the queue {{ $labels.queue }} of the task {{ $labels.service }}."
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-rabbitmq"
+          runbook: docs/runbooks/TaskTakesNoMessages.md
       - alert: ReplicasAtMost
         expr: max by (service) (freehold:replicas_desired) > on (service) max by (service) (freehold_replicas_most)
         for: 15m

@@ -1,0 +1,257 @@
+"""Entries with `kind: task` run for requests, messages and times."""
+
+from __future__ import annotations
+
+import base64
+import json
+import statistics
+import time
+import uuid
+from collections import Counter
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from pathlib import Path
+from threading import Event
+from typing import Any
+
+import httpx
+import pytest
+
+from tests.support import deploys, health, images, logs, people, watch
+from tests.support.commands import freehold
+from tests.support.needs import converge, variables_file
+from tests.support.site import Site
+
+pytestmark = pytest.mark.slow("twenty minutes", "tasks")
+
+PROGRAM = {"task.py": Path(__file__).with_name("task_program.py")}
+TABLE = """import os, psycopg; psycopg.connect(os.environ['DATABASE_URL'], autocommit=True).execute(
+'CREATE TABLE IF NOT EXISTS events (event jsonb, began float8, ended float8)')"""
+CHANNEL = """import json, os, sys, pika
+channel = pika.BlockingConnection(pika.URLParameters(os.environ['AMQP_URL'])).channel()
+channel.confirm_delivery()
+"""
+SECONDS, TIMEOUT = 1200, 20
+Entries = dict[str, dict[str, Any]]
+
+
+def build(site: Site, file: Path, **settings: object) -> Path:
+    settings = {"Cmd": ["python3", "/task.py"], **settings}
+    images.variant(site.lab.state / "artifacts/orders.tar", file, "task", PROGRAM, **settings)
+    return file
+
+
+def write(site: Site, entries: Entries) -> None:
+    added = [{"name": name, **entry} for name, entry in entries.items()]
+    variables = {"services": "{{ topology_order_services + added }}", "added": added}
+    variables_file(site).write_text(json.dumps(variables), encoding="utf-8")
+
+
+@pytest.fixture(scope="module", autouse=True)
+def entries(site: Site, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Entries]:
+    archive = build(site, tmp_path_factory.mktemp("tasks") / "task.tar")
+    task = {"kind": "task", "image": "task", "archive": str(archive), "memory_mb": 96}
+    stored = {**task, "needs": {"postgres": {"name": "jobs"}}}
+    found: Entries = {
+        "cold": {**task, "routes": [{"path": "/cold"}], "task": {"timeout_seconds": TIMEOUT, "concurrency": 1}},
+        "warm": {**task, "routes": [{"path": "/warm"}, {"path": "/ready"}], "task": {"warm": 1}},
+        "jobs": {**stored, "pre_deploy": ["python3", "-c", TABLE], "task": {"queue": "work", "retries": 2}},
+        "timed": {**stored, "task": {"cron": "*/2 * * * *"}},
+    }
+    write(site, found)
+    try:
+        converge()
+        yield found
+    finally:
+        variables_file(site).unlink(missing_ok=True)
+
+
+@pytest.fixture
+def client(site: Site) -> Iterator[httpx.Client]:
+    with people.browser(site) as opened:
+        opened.timeout = httpx.Timeout(60)
+        yield opened
+
+
+def publish(*bodies: str) -> list[str]:
+    """Put messages into the queue, and return their IDs."""
+    messages = {uuid.uuid4().hex: body for body in bodies}
+    send = "channel.basic_publish('', 'work', body, pika.BasicProperties(message_id=key, headers={'from': 'me'}))"
+    program = f"{CHANNEL}for key, body in json.load(sys.stdin).items(): {send}"
+    freehold("run", "jobs", "--", "python3", "-c", program, stdin=json.dumps(messages))
+    return list(messages)
+
+
+def recorded(site: Site) -> list[dict[str, Any]]:
+    rows = site.sql("SELECT * FROM events ORDER BY began", "jobs")
+    return [{**json.loads(event), "began": float(began), "ended": float(ended)} for event, began, ended in rows]
+
+
+def runs_of(site: Site, ids: list[str]) -> list[dict[str, Any]]:
+    """Return the runs of messages, once each has run as often as its ID is listed."""
+    watch.wait_for(lambda: list(Counter(ids) - Counter(one["id"] for one in recorded(site))), pause=3)
+    return [one for one in recorded(site) if one["id"] in ids]
+
+
+def at_once(runs: list[dict[str, Any]]) -> int:
+    return max(sum(other["began"] <= one["began"] < other["ended"] for other in runs) for one in runs)
+
+
+def containers(site: Site, name: str) -> list[int]:
+    return [site.ask(host, "sudo podman ps --all").count(f"{name}.on_event") for host in site.groups["app"]]
+
+
+@contextmanager
+def requests_work(client: httpx.Client) -> Iterator[None]:
+    """Keep a request open all the time. The edge repeats no POST, so it hides no failure."""
+    stop = Event()
+
+    def repeat() -> Counter[int]:
+        return Counter(client.post("/warm", content="sleep 2").status_code for _ in iter(stop.is_set, True))
+
+    with ThreadPoolExecutor() as pool:
+        answers = pool.submit(repeat)
+        try:
+            yield
+        finally:
+            stop.set()
+    print(f"answers: {answers.result()}")
+    assert set(answers.result()) == {200}
+
+
+def test_a_request_becomes_an_event_and_the_output_its_response(site: Site, client: httpx.Client) -> None:
+    body = bytes(range(256)) * 4096
+    event = client.put("/cold/é?a=%26", content=body, headers={"X-Note": "$HOME %h"}).json()
+    assert (event["method"], event["path"], event["query"]) == ("PUT", "/cold/é", "a=%26")
+    assert (event["headers"]["x-note"], event["headers"]["x-forwarded-proto"]) == ("$HOME %h", "https")
+    assert base64.b64decode(event["body"]) == body
+    assert client.put("/cold", content=body + b"!").status_code == 413
+    assert client.post("/warm", content=iter([b"in ", b"chunks"])).json()["body"] == "in chunks"
+    assert client.get("/ready").json()["source"] == "http"
+    assert client.head("/warm").status_code == 200
+    wanted = {"statusCode": 201, "headers": {"Set-Cookie": ["a=1", "b=2"]}, "body": "/w==", "isBase64Encoded": True}
+    answer = client.post("/cold", content=f"print {json.dumps(wanted)}")
+    assert (answer.status_code, answer.content, dict(answer.cookies)) == (201, b"\xff", {"a": "1", "b": "2"})
+    assert set(containers(site, "cold")) == {0}
+
+
+@pytest.mark.parametrize(
+    ("command", "status"),
+    [("exit 3", 502), ("yes", 502), ("python3 -c \"b'x' * 200_000_000\"", 502), ("trap '' TERM; sleep 600", 504)],
+    ids=["failure", "output", "memory", "time"],
+)
+def test_a_run_ends_at_its_limits(site: Site, client: httpx.Client, command: str, status: int) -> None:
+    answer = client.post("/cold", content=f"exec {command}")
+    assert (answer.status_code, answer.text[:8]) == (status, "The task")
+    assert set(containers(site, "cold")) == {0}
+
+
+def test_too_many_requests_are_refused(site: Site, client: httpx.Client) -> None:
+    with ThreadPoolExecutor(12) as pool:
+        answers = list(pool.map(lambda _: client.post("/cold", content="sleep 8"), range(12)))
+    assert {(one.status_code, one.headers.get("retry-after")) for one in answers} == {(200, None), (503, "5")}
+    assert at_once([one.json() for one in answers if one.is_success]) == len(site.groups["app"])
+
+
+def test_a_warm_container_begins_sooner(site: Site, client: httpx.Client) -> None:
+    """The hosts of a lab have the clock of this machine."""
+    times: dict[str, list[tuple[float, float]]] = {"cold": [], "warm": []}
+    for name in list(times) * 15:
+        time.sleep(1.5)
+        sent = time.time()
+        times[name].append((client.get(f"/{name}").json()["began"] - sent, time.time() - sent))
+    ms = {name: [round(1000 * statistics.median(one)) for one in zip(*times[name], strict=True)] for name in times}
+    print(f"median ms until the code has the event, and until the response: {ms}")
+    assert ms["warm"][0] < ms["cold"][0] / 5
+    watch.wait_for(lambda: [] if set(containers(site, "warm")) == {1} else ["not one warm container on each host"])
+
+
+def test_each_message_runs_once(site: Site) -> None:
+    ids = publish(*["sleep 3"] * 18)
+    runs = runs_of(site, ids)
+    assert [(one["attempt"], one["headers"]) for one in runs] == [(1, {"from": "me"})] * len(ids)
+    assert 2 < at_once(runs) <= 2 * len(site.groups["app"])
+    watch.wait_for(lambda: [] if logs.lines(site, f'service:=jobs "recorded {ids[0]}"') else ["no log line"])
+    counted = f'sum(freehold_task_runs_total{{service="jobs", result="worked"}}) >= {len(ids)}'
+    watch.wait_for(lambda: [] if watch.query(site, counted) else [counted])
+    assert "runners   1 on" in freehold("status", "jobs")
+
+
+def test_a_failed_message_is_retried_later_and_ends_in_the_dead_letters(site: Site) -> None:
+    once, always, large = publish("fail 1", "fail 99", "x" * (2**20 + 1))
+    first, second, third = runs_of(site, [always] * 3)
+    assert second["began"] - first["ended"] >= 5
+    assert third["began"] - second["ended"] >= 30
+    assert [one["attempt"] for one in runs_of(site, [once] * 2)] == [1, 2]
+    read = """for _, p, body in channel.consume('work-dead', auto_ack=True, inactivity_timeout=10):
+        print(p.message_id, len(body), p.headers['from'], p.headers['x-freehold-reason']) if p else sys.exit()"""
+    assert freehold("run", "jobs", "--", "python3", "-c", CHANNEL + read).splitlines() == [
+        f"{large} 1048577 me has more than 1048576 bytes",
+        f"{always} 7 me failed with status 1",
+    ]
+
+
+def test_a_time_runs_once_and_needs_no_runner(site: Site) -> None:
+    def times() -> list[str]:
+        return [one["id"] for one in recorded(site) if one["source"] == "schedule"]
+
+    watch.wait_for(lambda: [] if times() else ["no run"])
+    assert len(times()) == len(set(times()))
+    assert "runners   none" in freehold("status", "timed")
+    assert "recorded" in freehold("run", "timed", "--schedule=cron")
+
+
+def test_a_deploy_interrupts_no_run(site: Site, client: httpx.Client, tmp_path: Path) -> None:
+    version = uuid.uuid4().hex
+    archive = build(site, tmp_path / "new.tar", Cmd=["env", f"VERSION={version}", "python3", "/task.py"])
+    ids = publish(*["sleep 12"] * 48)
+    with requests_work(client):
+        freehold("deploy", "warm,jobs", "task", f"--archive={archive}", seconds=SECONDS)
+    assert {client.get("/warm").json()["version"] for _ in range(6)} == {version}
+    assert [one["attempt"] for one in runs_of(site, ids)] == [1] * len(ids)
+
+
+def test_an_image_that_cannot_wait_is_not_deployed(site: Site, client: httpx.Client, tmp_path: Path) -> None:
+    with requests_work(client):
+        status, printed = deploys.run("warm", "task", build(site, tmp_path / "hasty.tar", Cmd=["true"]))
+    assert status
+    assert "must first read standard input" in " ".join(printed.split())
+
+
+def test_a_drain_does_not_wait_for_warm_containers(site: Site, client: httpx.Client) -> None:
+    host = site.groups["app"][-1]
+    assert not site.ask(host, "sudo /usr/local/lib/freehold/replicas/jobs.py wait 100")
+    with requests_work(client):
+        freehold("drain", host, seconds=SECONDS)
+        left = containers(site, "warm")[-1]
+        freehold("resume", seconds=SECONDS)
+    assert not left
+
+
+def test_a_power_cut_loses_no_message(site: Site, client: httpx.Client) -> None:
+    health.wait_until_whole(site)
+    host = next(one for one in site.groups["app"] if one != site.primary())
+    ids = publish(*["sleep 10"] * 18)
+    watch.wait_for(lambda: [] if all(containers(site, "jobs")) else ["a host has no run"])
+    site.lab.power_cut(host)
+    try:
+        print(f"{len(ids)} messages ran {len(runs_of(site, ids))} times")
+        assert client.get("/cold").is_success
+    finally:
+        site.lab.power_on(host)
+    health.wait_until_whole(site)
+    watch.wait_for(lambda: [] if set(containers(site, "warm")) == {1} else ["the runner has not started"])
+    assert converge() == set()
+
+
+def test_a_task_leaves_or_becomes_a_web_service(site: Site, client: httpx.Client, entries: Entries) -> None:
+    web = {"kind": "web", "task": {}, "port": 8000, "drain_seconds": 1, "command": ["python3", "-m", "http.server"]}
+    write(site, {"cold": entries["cold"] | web})
+    converge()
+    watch.wait_for(lambda: [] if "File not found" in (text := client.get("/cold").text) else [text])
+    left = "systemctl list-units --all --type=service,timer; sudo podman ps --all; find /etc/systemd/system"
+    for found in site.ask_all(site.groups["app"], left).values():
+        assert [
+            name for name in ("svc-warm", "svc-jobs", "svc-timed", "on_event", ".image") if name in str(found)
+        ] == []
