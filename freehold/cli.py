@@ -15,7 +15,7 @@ from pathlib import Path
 import rich_click as click
 from click.shell_completion import get_completion_class
 
-from freehold import backup_commands, maintenance_commands, paths, secrets_command, service_commands
+from freehold import access_commands, backup_commands, maintenance_commands, paths, secrets_command, service_commands
 from freehold.command import Command, Commands, hint
 from freehold.errors import MISUSED, UserError
 from freehold.lab_commands import lab
@@ -307,7 +307,7 @@ def _ssh(inventory: str, host: str, words: tuple[str, ...]) -> None:
     remote.log_in(inventory, host, words)
 
 
-for _added in service_commands.COMMANDS:
+for _added in (*service_commands.COMMANDS, *access_commands.COMMANDS):
     freehold.add_command(_added)
 
 

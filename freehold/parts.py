@@ -88,6 +88,7 @@ PARTS: dict[str, Part] = {
         _in_lab("daily", "tests/system", layout="three"),
     ),
     "tasks": Part("tasks for requests, messages and times", _in_lab("tasks", "tests/system", layout="three")),
+    "access": Part("what services and operators may use", _in_lab("access", "tests/system", layout="three")),
     "compose": Part("a Compose file, built and deployed twice", _in_lab("compose", "tests/system", layout="three")),
     "valkey": Part("Celery and BullMQ with a Valkey of their own, during faults", _valkey),
     "scaling": Part(

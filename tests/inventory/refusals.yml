@@ -14,6 +14,8 @@ base:
     vars: {external: {s3: {url: "https://s3.example.com"}}}
     says: ["uses `external.mail`, which is missing", "`external.s3` lacks bucket, access_key, secret_key",
            "`needs.bucket.public` of orders-api has no effect with `from`"]
+  - vars: {topology_operators: [{name: ada, role: admin, email: ada@example.com}]}
+    says: ["topology_operators: `role` of ada must be one of read, operate, administer (it is admin)"]
   - vars: {memory_mb: 128}
     says: [memory_mb of data1 must be at least 256 (it is 128)]
   - facts: {distribution: Ubuntu, distribution_version: "24.04"}

@@ -10,6 +10,7 @@ import json
 from pathlib import Path
 from typing import Any
 
+import jmespath
 import pytest
 import yaml
 
@@ -116,7 +117,9 @@ def test_operators_alone_get_in(settings: configparser.ConfigParser, written: Pa
     login = settings["auth.generic_oauth"]
     assert settings["auth.anonymous"]["enabled"] == "false"
     assert (login["enabled"], login["use_pkce"], login["role_attribute_strict"]) == ("true", "true", "true")
-    assert login["role_attribute_path"] == "contains(role_names[*], 'operator') && 'Editor'"
+    roles = ("customer", "freehold-read", "freehold-operate", "operator", "freehold-administer")
+    found = [jmespath.search(login["role_attribute_path"], {"role_names": ["customer", role]}) for role in roles]
+    assert found == [False, "Viewer", "Editor", "Editor", "Admin"]
     for name in ("admin_password", "secret_key"):
         assert settings["security"][name] == '"""made-up-only-for-a-test"""'
     (client,) = (

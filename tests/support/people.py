@@ -73,14 +73,19 @@ def logging_in(
 
 def make_operator(site: Site, user: str) -> None:
     """Give a user the role of an operator, as docs/how-to/users-and-login.md describes it."""
+    administer(site, f"$kcadm add-roles -r freehold --uusername {user} --rolename operator")
+
+
+def administer(site: Site, commands: str) -> None:
+    """Run commands with `$kcadm`, as Keycloak's administrator."""
     secret = yaml.safe_load((site.lab.state / "secrets.yml").read_text(encoding="utf-8"))["keycloak_admin_secret"]
     script = f"""
         set -e
         kcadm=$(echo /opt/keycloak-*/bin/kcadm.sh)
         $kcadm config credentials --server http://127.0.0.1:8080/auth --realm master --client freehold --secret {secret}
-        $kcadm add-roles -r freehold --uusername {user} --rolename operator
+        {commands}
     """
-    site.ask(site.groups["identity"][0], "sudo sh", script, seconds=60)
+    site.ask(site.groups["identity"][0], "sudo sh", script)
 
 
 def _enter(client: httpx.Client, user: str, page: Callable[[httpx.Client], httpx.Response], **fields: str) -> str:

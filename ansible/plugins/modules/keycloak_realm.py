@@ -14,6 +14,7 @@ from urllib.parse import quote, urlencode
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.urls import open_url
+from ansible_collections.freehold.platform.plugins.module_utils.keycloak_operators import Operators
 
 DOCUMENTATION = r"""
 module: keycloak_realm
@@ -51,6 +52,10 @@ options:
     type: list
     elements: str
     default: []
+  operators: {description: "Role of each operator, by address. Former operators are locked out.", type: dict}
+  invited:
+    description: Address of an operator. The module then only gives them a password, and returns it as C(temporary).
+    type: str
   previous_secrets:
     description: If the admin client still has one of these, it gets C(secret).
     type: list
@@ -218,6 +223,12 @@ class Realm:
             has = {role["name"] for role in self._get(path)}
             self._assign(f"the client {name}", path, has, set(roles))
 
+    def operators(self) -> Operators:
+        """Return the logins of the operators."""
+        return Operators(
+            self._get, lambda what, method, path, sent: self._change(what, method, self._path + path, sent)
+        )
+
     def delete_client(self, name: str) -> None:
         """Delete a client, if there is one."""
         for known in self._get(f"/clients?clientId={quote(name)}") or []:
@@ -286,6 +297,8 @@ def run(module: AnsibleModule, fail: Callable[..., None]) -> None:
         if is_outdated:
             master.secret(asked["admin"], asked["secret"])
         realm = Realm(keycloak, asked["realm"]["realm"], dry=module.check_mode)
+        if asked["invited"]:
+            module.exit_json(changed=True, temporary=realm.operators().invite(asked["invited"]))
         for name in asked["absent_clients"]:
             realm.delete_client(name)
         if not asked["absent_clients"] and realm.settings(asked["realm"]):
@@ -293,7 +306,9 @@ def run(module: AnsibleModule, fail: Callable[..., None]) -> None:
             realm.client_scopes(asked["client_scopes"])
             for client in asked["clients"]:
                 realm.client({**client, "secret": asked["client_secrets"][client["clientId"]]})
-    except (KeycloakError, URLError, OSError) as error:
+            if asked["operators"] is not None:
+                realm.operators().apply(asked["operators"])
+    except (KeycloakError, URLError, OSError, ValueError) as error:
         fail(msg=str(error))
     else:
         module.exit_json(changed=bool(master.done + realm.done), done=master.done + realm.done)
@@ -314,6 +329,8 @@ def main() -> None:
             "client_scopes": {"type": "list", "elements": "dict", "default": []},
             "clients": {"type": "list", "elements": "dict", "default": []},
             "absent_clients": {"type": "list", "elements": "str", "default": []},
+            "operators": {"type": "dict"},
+            "invited": {"type": "str"},
             "client_secrets": {"type": "dict", "default": {}, "no_log": True},
             "timeout": {"type": "int", "default": 300},
         },

@@ -7,6 +7,11 @@
     - Restart services whose configuration changed
     - Lower the priority of the running SSH server
 
+- name: Create and remove the accounts of operators
+  freehold.platform.operator_accounts:
+    people: "{{ topology_people | selectattr('ssh_keys') }}"
+    program: "{{ __base_operator_command }}"
+
 # A change to the SSH server of one host can also lock Ansible out of hosts that it reaches through this one. So Ansible
 # logs in to every host again before any host keeps its change.
 - name: Configure the SSH server, with a timer that restores the previous configuration

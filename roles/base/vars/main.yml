@@ -33,6 +33,8 @@ __base_rules:
     msg: >-
       needs_secret is empty, and the passwords for `needs` of services are derived from it. In the lab `make up`
       generates it; elsewhere set it in inventories/NAME/group_vars/all/vault.yml.
+  - that: topology_operators | freehold.platform.operator_problems | length == 0
+    msg: "topology_operators: {{ topology_operators | freehold.platform.operator_problems | join('; ') }}."
   - that: __base_apt_problems | length == 0
     msg: "base_apt_sources: {{ __base_apt_problems | join('; ') }}."
   - that: __base_name is match('^[ -~]{1,64}$')
@@ -136,7 +138,9 @@ __base_ssh_advice: >-
   If your SSH client needs other settings, add them to base_ssh_settings.
 
 __base_ssh_priority: /etc/systemd/system/ssh.service.d/freehold.conf
+__base_operator_command: /usr/local/lib/freehold/operator-command
 __base_files:
+  - {copy: operator-command, dest: "{{ __base_operator_command }}", mode: "0755"}
   - {src: ssh-priority.conf.j2, dest: "{{ __base_ssh_priority }}"}
   # Logins move into this slice. By default, it weighs as much as all services together.
   - {content: "[Slice]\nCPUWeight=25\n", dest: /etc/systemd/system/user.slice.d/freehold.conf}

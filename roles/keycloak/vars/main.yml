@@ -68,6 +68,11 @@ __keycloak_own_settings:
   adminEventsEnabled: true
   attributes: {adminEventsExpiration: "2592000"}
 
+__keycloak_operator_roles:
+  - {name: freehold-read, description: Reads dashboards and logs}
+  - {name: freehold-operate, description: Reads logs and edits dashboards}
+  - {name: freehold-administer, description: Reads logs and administers Grafana}
+
 __keycloak_client_scopes: >-
   {%- set scopes = [] -%}
   {%- for scope in keycloak_client_scopes -%}

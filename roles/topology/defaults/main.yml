@@ -50,6 +50,10 @@ topology_tier_networks: >-
      | map('map', 'extract', topology_addresses) | map('map', 'regex_replace', '$', '/32'))) }}
 # Networks from which Ansible connects. They have access to SSH, and can push images.
 topology_controller_networks: []
+# People with accounts of their own on the hosts, the dashboards and the log search (docs/how-to/access.md).
+topology_operators: []
+# The same with all keys, for roles to read.
+topology_people: "{{ topology_operators | freehold.platform.operators }}"
 # Hosts of the inventory through which Ansible reaches this one (ProxyJump or ProxyCommand in its SSH arguments).
 topology_jump_hosts: >-
   {{ [ansible_ssh_args | default(''), ansible_ssh_common_args | default(''),

@@ -113,6 +113,17 @@ argument_specs:
         type: list
         elements: str
         default: []
+      topology_operators:
+        description: >-
+          People with accounts of their own on the hosts, the dashboards and the log search. Each has C(name), C(role),
+          and C(email) or C(ssh_keys) (docs/how-to/access.md).
+        type: raw
+        default: []
+      topology_people:
+        description: The entries of C(topology_operators) with all keys, for roles to read.
+        type: list
+        elements: dict
+        default: "{{ topology_operators | freehold.platform.operators }}"
       topology_jump_hosts:
         description: >-
           Hosts of the inventory through which Ansible reaches this host. The default finds those in the host's SSH

@@ -1,0 +1,135 @@
+#!/usr/bin/python
+"""Give each operator an account on this host, and remove those of people who have left."""
+
+from __future__ import annotations
+
+import grp
+import os
+import pwd
+import syslog
+import time
+from pathlib import Path
+from typing import Any
+
+from ansible.module_utils.basic import AnsibleModule
+
+DOCUMENTATION = r"""
+module: operator_accounts
+short_description: Give each operator an account, and remove those of people who have left
+description:
+  - It changes only accounts whose primary group is C(freehold-operators), and never locks out the user who runs it.
+  - A person who is removed or gets another role loses their account and their processes. Their home folder moves to
+    a folder that only root can open.
+options:
+  people: {description: "Each with C(name), C(role) and C(ssh_keys).", type: list, elements: dict, required: true}
+  program: {description: What people without the role C(administer) get instead of a shell., type: str, required: true}
+"""
+
+GROUP, ADMINISTER = "freehold-operators", "administer"
+SUDOERS, FORMER = Path("/etc/sudoers.d/freehold-operators"), Path("/home/.former-operators")
+MARK = "# Freehold writes this file from topology_operators.\n"
+END_SECONDS = 60
+
+
+def accounts() -> dict[str, pwd.struct_passwd]:
+    """Return the accounts of operators. The comment of each has its role."""
+    groups = [one.gr_gid for one in grp.getgrall() if one.gr_name == GROUP]
+    return {one.pw_name: one for one in pwd.getpwall() if one.pw_gid in groups}
+
+
+class Host:
+    """The accounts of this host."""
+
+    def __init__(self, module: AnsibleModule) -> None:
+        self._module = module
+        self._people: dict[str, dict[str, Any]] = {one["name"]: one for one in module.params["people"]}
+        self.did: list[str] = []
+
+    def apply(self) -> None:
+        """Make the accounts match the people."""
+        known, roles = accounts(), {name: one["role"] for name, one in self._people.items()}
+        if taken := sorted({one.pw_name for one in pwd.getpwall()} & roles.keys() - known.keys()):
+            raise ValueError(f"this host has another account called {', '.join(taken)}. Choose another `name`")
+        if (me := os.environ.get("SUDO_USER", "")) in known and roles.get(me) != ADMINISTER:
+            raise ValueError(f"you are logged in as {me}, and would lock yourself out. Let another person run this")
+        self._write_sudoers()
+        for name, account in known.items():
+            # With another role the account starts empty, so that no old session or start-up file outlives a shell.
+            if roles.get(name) != self._role(account) and self._do(f"removed {name}"):
+                self._remove(account)
+        for name, person in self._people.items():
+            is_new = name not in known or person["role"] != self._role(known[name])
+            if is_new and self._do(f"added {name} to {person['role']}"):
+                self._run("groupadd", "--force", GROUP)
+                options = [f"--gid={GROUP}", f"--comment={name},,,,{person['role']}", "--shell=/bin/bash"]
+                self._run("useradd", "--create-home", "--password=*", *options, name)
+            if not (is_new and self._module.check_mode):
+                self._write_keys(person)
+
+    @staticmethod
+    def _role(account: pwd.struct_passwd) -> str:
+        return account.pw_gecos.rpartition(",")[2]
+
+    def _do(self, what: str) -> bool:
+        self.did.append(what)
+        if not self._module.check_mode:
+            syslog.syslog(f"freehold-audit operators: {what}")
+        return not self._module.check_mode
+
+    def _run(self, *command: str) -> None:
+        self._module.run_command(list(command), check_rc=True)
+
+    def _write_sudoers(self) -> None:
+        text = "".join(
+            f'"{name}" ALL=(ALL) NOPASSWD: ALL\n'
+            if one["role"] == ADMINISTER
+            else f'"{name}" ALL=(root) NOPASSWD: {self._module.params["program"]} {one["role"]} *\n'
+            for name, one in sorted(self._people.items())
+        )
+        if MARK + text != (SUDOERS.read_text("utf-8") if SUDOERS.exists() else MARK) and self._do("changed sudo"):
+            new = SUDOERS.with_suffix(".new")  # sudo skips names with a dot
+            new.write_text(MARK + text, "utf-8")
+            new.chmod(0o440)
+            self._run("visudo", "--check", f"--file={new}")
+            new.replace(SUDOERS)
+
+    def _write_keys(self, person: dict[str, Any]) -> None:
+        command = f'sudo -n {self._module.params["program"]} {person["role"]} \\"$SSH_ORIGINAL_COMMAND\\"'
+        options = f'restrict,command="{command}" ' * (person["role"] != ADMINISTER)
+        text = MARK + "".join(f"{options}{key}\n" for key in person["ssh_keys"])
+        account = pwd.getpwnam(person["name"])
+        file = Path(account.pw_dir, ".ssh/authorized_keys")
+        if (not file.exists() or file.read_bytes() != text.encode()) and self._do(f"set the keys of {account.pw_name}"):
+            file.parent.mkdir(0o700, exist_ok=True)
+            os.chown(file.parent, account.pw_uid, account.pw_gid, follow_symlinks=False)
+            new = file.with_suffix(".new")
+            new.write_text(text, "utf-8")
+            new.chmod(0o644)
+            new.replace(file)
+
+    def _remove(self, account: pwd.struct_passwd) -> None:
+        if os.path.exists(account.pw_dir):
+            FORMER.mkdir(0o700, exist_ok=True)
+            self._run("mv", account.pw_dir, f"{FORMER}/{account.pw_name}.{time.strftime('%Y%m%dT%H%M%S')}")
+        give_up = time.monotonic() + END_SECONDS
+        while not self._module.run_command(["pkill", "-KILL", "--uid", str(account.pw_uid)])[0]:
+            if time.monotonic() > give_up:
+                raise ValueError(f"the processes of {account.pw_name} do not end. Reboot this host, and try again")
+            time.sleep(0.2)
+        self._run("userdel", account.pw_name)
+
+
+def main() -> None:
+    """Run the module."""
+    options = {"people": {"type": "list", "elements": "dict", "required": True}, "program": {"required": True}}
+    module = AnsibleModule(options, supports_check_mode=True)
+    host = Host(module)
+    try:
+        host.apply()
+    except (ValueError, OSError) as error:
+        module.fail_json(msg=f"topology_operators: {error}.", did=host.did)
+    module.exit_json(changed=bool(host.did), did=host.did)
+
+
+if __name__ == "__main__":
+    main()
