@@ -172,13 +172,19 @@ def test_an_invitation_works_once_and_opens_the_logs(site: Site) -> None:
             assert searches(client, "rea", password) == works
 
 
-def test_an_administrator_converges_and_cannot_lock_themselves_out(team: Team) -> None:
+def test_an_administrator_converges_and_cannot_lock_themselves_out(site: Site, team: Team) -> None:
     own = ("-e", f"ansible_user=ada ansible_ssh_private_key_file={team.folder}/ada")
+    # As on a server whose first account is root.
+    allow = "sed -i 's/^PermitRootLogin no/PermitRootLogin prohibit-password/' /etc/ssh/sshd_config.d/10-freehold.conf"
+    site.ask(site.groups["app"][0], f"sudo {allow}")
     recap, _, printed = deploys.converge(*own)
     assert {(one.changed, one.failed, one.unreachable) for one in recap.values()} == {(0, 0, 0)}, printed[-3000:]
     for roles, message in (({}, "lock yourself out"), (ROLES | {"admin": "read"}, "another account called admin")):
         team.write(roles)
         assert message in " ".join(deploys.converge(*own)[2].split())
+    other = {"name": "ada", "role": "administer", "ssh_keys": (team.folder / "rea.pub").read_text()}
+    printed = deploys.converge(*own, "-e", json.dumps({"topology_operators": [other]}))[2]
+    assert "Add your new key" in " ".join(printed.split())
 
 
 def test_a_person_leaves_with_their_line_and_a_stranger_gets_no_role(site: Site, team: Team) -> None:

@@ -93,8 +93,8 @@ def _services(inventory: Mapping[str, Any]) -> Iterator[tuple[str, ...]]:
 
 def _people(inventory: Mapping[str, Any]) -> Iterator[tuple[str, ...]]:
     people = inventory["people"]
-    if inventory["login"] not in [one["name"] for one in people]:
-        yield "account", inventory["login"] or "Ansible's user", "host", "all", ON_HOSTS["administer"]
+    is_first = inventory["login"] not in ["", *(one["name"] for one in people)]
+    yield "account", inventory["login"] if is_first else "first account", "host", "all", ON_HOSTS["administer"]
     for one in people:
         if one["ssh_keys"]:
             yield "person", one["name"], "host", "all", ON_HOSTS[one["role"]]

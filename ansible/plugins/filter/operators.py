@@ -34,7 +34,7 @@ def _key(name: str, line: str) -> str:
 
 def _person(given: object) -> dict[str, Any]:
     if not isinstance(given, Mapping):
-        raise ValueError(f"each entry must have {', '.join(KEYS)} (one is {given})")
+        raise TypeError(f"each entry must have {', '.join(KEYS)} (one is {given})")
     name, role, email = (str(given.get(key) or "").strip().lower() for key in KEYS[:3])
     if not re.fullmatch("[a-z][a-z0-9_.-]{0,31}", name):
         raise ValueError(f"`name` must have at most 32 of a-z, 0-9 and _.-, starting with a letter (it is {name})")
@@ -62,14 +62,14 @@ def operator_problems(given: object) -> list[str]:
     for entry in given or []:
         try:
             people.append(_person(entry))
-        except ValueError as error:
+        except (TypeError, ValueError) as error:
             problems.append(str(error))
     used = Counter(value for one in people for value in (one["name"], one["email"], *one["ssh_keys"]) if value)
     return problems + [f"two people have {value}" for value, count in used.items() if count > 1]
 
 
 def operators(given: list[object] | None) -> list[dict[str, Any]]:
-    """Return the entries with all keys. A wrong one is an error, since a person who is left out loses their accounts."""
+    """Return the entries with all keys. A wrong one is an error, since leaving it out would remove a person."""
     if problems := operator_problems(given):
         raise ValueError(f"topology_operators: {'; '.join(problems)}.")
     return list(map(_person, given or []))

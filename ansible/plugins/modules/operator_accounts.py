@@ -25,8 +25,13 @@ options:
   program: {description: What people without the role C(administer) get instead of a shell., type: str, required: true}
 """
 
+RETURN = r"""
+keeps_root: {description: Whether an operator runs this on a host whose first account is root., type: bool}
+"""
+
 GROUP, ADMINISTER = "freehold-operators", "administer"
 SUDOERS, FORMER = Path("/etc/sudoers.d/freehold-operators"), Path("/home/.former-operators")
+KEYS, SSHD = ".ssh/authorized_keys", Path("/etc/ssh/sshd_config.d/10-freehold.conf")
 MARK = "# Freehold writes this file from topology_operators.\n"
 END_SECONDS = 60
 
@@ -52,6 +57,12 @@ class Host:
             raise ValueError(f"this host has another account called {', '.join(taken)}. Choose another `name`")
         if (me := os.environ.get("SUDO_USER", "")) in known and roles.get(me) != ADMINISTER:
             raise ValueError(f"you are logged in as {me}, and would lock yourself out. Let another person run this")
+        if me in known:
+            working = Path(known[me].pw_dir, KEYS).read_text("utf-8")
+            if not any(key in working for key in self._people[me]["ssh_keys"]):
+                raise ValueError(
+                    f"you are logged in as {me}. Add your new key and try it before you remove the old one"
+                )
         self._write_sudoers()
         for name, account in known.items():
             # With another role the account starts empty, so that no old session or start-up file outlives a shell.
@@ -98,7 +109,7 @@ class Host:
         options = f'restrict,command="{command}" ' * (person["role"] != ADMINISTER)
         text = MARK + "".join(f"{options}{key}\n" for key in person["ssh_keys"])
         account = pwd.getpwnam(person["name"])
-        file = Path(account.pw_dir, ".ssh/authorized_keys")
+        file = Path(account.pw_dir, KEYS)
         if (not file.exists() or file.read_bytes() != text.encode()) and self._do(f"set the keys of {account.pw_name}"):
             file.parent.mkdir(0o700, exist_ok=True)
             os.chown(file.parent, account.pw_uid, account.pw_gid, follow_symlinks=False)
@@ -128,7 +139,9 @@ def main() -> None:
         host.apply()
     except (ValueError, OSError) as error:
         module.fail_json(msg=f"topology_operators: {error}.", did=host.did)
-    module.exit_json(changed=bool(host.did), did=host.did)
+    is_operator = os.environ.get("SUDO_USER") in accounts()
+    keeps_root = is_operator and SSHD.exists() and "PermitRootLogin prohibit-password" in SSHD.read_text("utf-8")
+    module.exit_json(changed=bool(host.did), did=host.did, keeps_root=keeps_root)
 
 
 if __name__ == "__main__":

@@ -11,6 +11,7 @@
   freehold.platform.operator_accounts:
     people: "{{ topology_people | selectattr('ssh_keys') }}"
     program: "{{ __base_operator_command }}"
+  register: __base_accounts
 
 # A change to the SSH server of one host can also lock Ansible out of hosts that it reaches through this one. So Ansible
 # logs in to every host again before any host keeps its change.
