@@ -50,14 +50,15 @@ def write(site: Site, entries: Entries) -> None:
 
 @pytest.fixture(scope="module", autouse=True)
 def entries(site: Site, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Entries]:
-    archive = build(site, tmp_path_factory.mktemp("tasks") / "task.tar")
+    folder = tmp_path_factory.mktemp("tasks")
+    archive, unused = build(site, folder / "task.tar"), build(site, folder / "timed.tar", WorkingDir="/usr")
     task = {"kind": "task", "image": "task", "archive": str(archive), "memory_mb": 96}
     stored = {**task, "needs": {"postgres": {"name": "jobs"}}}
     found: Entries = {
         "cold": {**task, "routes": [{"path": "/cold"}], "task": {"timeout_seconds": TIMEOUT, "concurrency": 1}},
         "warm": {**task, "routes": [{"path": "/warm"}, {"path": "/ready"}], "task": {"warm": 1}},
         "jobs": {**stored, "pre_deploy": ["python3", "-c", TABLE], "task": {"queue": "work", "retries": 2}},
-        "timed": {**stored, "task": {"cron": "*/2 * * * *"}},
+        "timed": {**stored, "archive": str(unused), "task": {"cron": "*/2 * * * *"}},
     }
     write(site, found)
     try:
@@ -127,6 +128,7 @@ def test_a_request_becomes_an_event_and_the_output_its_response(site: Site, clie
     assert (event["headers"]["x-note"], event["headers"]["x-forwarded-proto"]) == ("$HOME %h", "https")
     assert base64.b64decode(event["body"]) == body
     assert client.put("/cold", content=body + b"!").status_code == 413
+    assert client.put("/cold", content=iter([body, body])).status_code == 413
     assert client.post("/warm", content=iter([b"in ", b"chunks"])).json()["body"] == "in chunks"
     assert client.get("/ready").json()["source"] == "http"
     assert client.head("/warm").status_code == 200
@@ -138,13 +140,21 @@ def test_a_request_becomes_an_event_and_the_output_its_response(site: Site, clie
 
 @pytest.mark.parametrize(
     ("command", "status"),
-    [("exit 3", 502), ("yes", 502), ("python3 -c \"b'x' * 200_000_000\"", 502), ("trap '' TERM; sleep 600", 504)],
-    ids=["failure", "output", "memory", "time"],
+    [("exit 3", 502), ("yes", 502), ("trap '' TERM; sleep 600", 504)],
+    ids=["failure", "output", "time"],
 )
 def test_a_run_ends_at_its_limits(site: Site, client: httpx.Client, command: str, status: int) -> None:
     answer = client.post("/cold", content=f"exec {command}")
     assert (answer.status_code, answer.text[:8]) == (status, "The task")
     assert set(containers(site, "cold")) == {0}
+
+
+def test_a_run_has_its_memory_and_no_more(site: Site, client: httpx.Client) -> None:
+    host = site.groups["app"][0]
+    assert int(site.ask(host, "systemctl show -P MemoryMax 'svc-warm.on_event.*'")) == 96 * 2**20
+    if "memory" not in site.ask(host, "cat /sys/fs/cgroup/cgroup.controllers"):
+        pytest.skip("with cgroups of version 1, the hosts of a lab cannot enforce this limit")
+    assert client.post("/cold", content="exec python3 -c 'bytes(1) * 200_000_000'").status_code == 502
 
 
 def test_too_many_requests_are_refused(site: Site, client: httpx.Client) -> None:
@@ -192,6 +202,23 @@ def test_a_failed_message_is_retried_later_and_ends_in_the_dead_letters(site: Si
     ]
 
 
+def test_a_run_that_is_stopped_from_outside_is_repeated(site: Site) -> None:
+    ids = publish("sleep 20")
+    watch.wait_for(lambda: [] if any(containers(site, "jobs")) else ["no run"])
+    site.ask_all(site.groups["app"], "sudo systemctl stop 'svc-jobs.on_event.*'")
+    assert [one["attempt"] for one in runs_of(site, ids)] == [2]
+
+
+def test_a_host_that_cannot_start_containers_uses_no_retries(site: Site) -> None:
+    host, file = site.groups["app"][-1], "/run/freehold-services/jobs-1/settings.env"
+    site.ask(host, f"sudo mv {file} {file}.away")
+    try:
+        assert [one["attempt"] for one in runs_of(site, publish(*["work"] * 6))] == [1] * 6
+    finally:
+        site.ask(host, f"sudo mv {file}.away {file}")
+    assert "Podman failed" in site.ask(host, "sudo journalctl -I -u svc-jobs@1")
+
+
 def test_a_time_runs_once_and_needs_no_runner(site: Site) -> None:
     def times() -> list[str]:
         return [one["id"] for one in recorded(site) if one["source"] == "schedule"]
@@ -199,6 +226,7 @@ def test_a_time_runs_once_and_needs_no_runner(site: Site) -> None:
     watch.wait_for(lambda: [] if times() else ["no run"])
     assert len(times()) == len(set(times()))
     assert "runners   none" in freehold("status", "timed")
+    site.ask_all(site.groups["app"], "sudo systemctl start freehold-prune-images")
     assert "recorded" in freehold("run", "timed", "--schedule=cron")
 
 

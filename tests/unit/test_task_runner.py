@@ -89,5 +89,5 @@ def test_a_program_cannot_choose_where_its_response_ends() -> None:
     ],
 )
 def test_an_invalid_response_is_refused(wrong: dict[str, object], message: str) -> None:
-    with pytest.raises(ValueError, match=message):
+    with pytest.raises((TypeError, ValueError), match=message):
         response_of(json.dumps({"statusCode": 200} | wrong).encode())

@@ -198,7 +198,7 @@ class Units:
             Path(UNITS, unit).unlink(missing_ok=True)
         self._run(["systemctl", "daemon-reload"])
         if os.path.exists(f"{NETWORKS}/svc-{name}.json"):
-            code, _, err = self._run(["podman", "network", "rm", f"svc-{name}"])
+            code, _, err = self._run(["podman", "network", "rm", "--force", f"svc-{name}"])
             if code != 0:
                 raise FailedError(f"the network of {name} was not removed: {err.strip()}")
         if os.path.exists(f"{HOME}/{name}"):

@@ -114,6 +114,8 @@ class Host:
     def run(self, state: str) -> None:
         """Bring the host to a state; in check mode, only report what would be done."""
         if state == "pulled":
+            if moved := [one.name for one in self._services if self._units.has_moved(one)]:
+                raise FailedError(f"`kind` or `number` of {', '.join(moved)} has changed. Run `make converge` first.")
             self._pull()
         elif state == "prepared":
             self._pull()

@@ -5,10 +5,11 @@ from __future__ import annotations
 import fcntl
 import glob
 import json
+import shutil
 import subprocess
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from service_host import HOME, FailedError
@@ -42,6 +43,16 @@ class Container:
     def of(cls, service: str, login: str, registry: str) -> Container:
         """Return the container with the image that the service runs now."""
         return cls(**json.loads(Path(HOME, service, f"{login}.json").read_bytes()), registry=registry)
+
+    def frozen(self, folder: Path) -> Container:
+        """Return one that keeps its environment variables, like a replica. Only root may open the folder."""
+        prefix = "--env-file="
+        copies = {
+            one: f"{prefix}{shutil.copy(one.removeprefix(prefix), folder)}"
+            for one in self.options
+            if one.startswith(prefix)
+        }
+        return replace(self, options=[copies.get(one, one) for one in self.options])
 
     @contextmanager
     def _slot(self) -> Iterator[int]:

@@ -100,8 +100,15 @@ class Schedule:
         return state
 
     def _attempt(self, number: int) -> str:
-        began, limit = time.monotonic(), self._entry["timeout_seconds"]
         container = Container.of(self._service, "user", _config()["registry"])
+        # Hosts remove images that no container uses. Getting one again is not the command's time.
+        image = f"{container.registry}/{container.image}"
+        if subprocess.call(["podman", "image", "exists", image]):
+            with subprocess.Popen(
+                ["timeout", "10m", "podman", "pull", "--quiet", image], stdout=subprocess.DEVNULL
+            ) as pull:
+                self._wait(pull)
+        began, limit = time.monotonic(), self._entry["timeout_seconds"]
         options = [f"--property=RuntimeMaxSec={limit}", *["--pipe"] * (self._is_shown or container.is_task)]
         podman, stdin = (["--interactive"], subprocess.PIPE) if container.is_task else ([], None)
         with container.running(self._entry["name"], self._entry["command"], options, podman, stdin=stdin) as process:
@@ -109,16 +116,19 @@ class Schedule:
                 when = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(self._mine.due))
                 with suppress(BrokenPipeError), process.stdin as event:
                     event.write(json.dumps({"source": "schedule", "id": when, "attempt": number}).encode() + b"\n")
-            while process.returncode is None:
-                try:
-                    process.wait(BEAT_SECONDS)
-                except subprocess.TimeoutExpired:
-                    self._beat()
+            self._wait(process)
         seconds = time.monotonic() - began
         failure = "timed out" if seconds >= limit else f"failed with status {process.returncode}"
         state = failure if process.returncode else WORKED
         _say(f"{self._key} {state} after {seconds:.1f} s")
         return state
+
+    def _wait(self, process: subprocess.Popen[bytes]) -> None:
+        while process.returncode is None:
+            try:
+                process.wait(BEAT_SECONDS)
+            except subprocess.TimeoutExpired:
+                self._beat()
 
     def _beat(self) -> None:
         with suppress(RecordUnreachableError):  # the command may not need what this host cannot reach

@@ -14,7 +14,7 @@ from wsgiref.util import is_hop_by_hop
 
 from prometheus_client import generate_latest
 from task_pool import LOGGER, BusyError, Pool
-from task_run import TIMED_OUT, WORKED, body_fields
+from task_run import MAX_BODY_BYTES, NOT_STARTED, TIMED_OUT, WORKED, body_fields
 
 WAIT_SECONDS = 5
 TEXT, JSON = "text/plain; charset=utf-8", "application/json"
@@ -49,7 +49,7 @@ def event_of(request: WSGIEnvironment) -> dict[str, object]:
 
 def _headers(given: object) -> list[tuple[str, str]]:
     if not isinstance(given, dict):
-        raise ValueError("headers must be an object")
+        raise TypeError("headers must be an object")
     found = []
     for name, values in given.items():
         for value in map(str, values if isinstance(values, list) else [values]):
@@ -61,7 +61,7 @@ def _headers(given: object) -> list[tuple[str, str]]:
 
 
 def response_of(output: bytes) -> Response:
-    """Return the response that a program has printed, or raise ValueError."""
+    """Return the response that a program has printed, or raise ValueError or TypeError."""
     try:
         given = json.loads(output)
     except (ValueError, RecursionError):
@@ -71,7 +71,7 @@ def response_of(output: bytes) -> Response:
     if not re.fullmatch("[2-5][0-9][0-9]", str(given["statusCode"])):
         raise ValueError(f"statusCode must be from 200 to 599 (it is {given['statusCode']!r:.40})")
     if not isinstance(body := "" if given.get("body") is None else given["body"], str):
-        raise ValueError("body must be a string")
+        raise TypeError("body must be a string")
     content = base64.b64decode("".join(body.split()), validate=True) if given.get("isBase64Encoded") else body.encode()
     return int(given["statusCode"]), _headers(given.get("headers") or {}), content
 
@@ -98,14 +98,18 @@ class Application:
         return [] if request["REQUEST_METHOD"] == "HEAD" else [body]
 
     def _run(self, request: WSGIEnvironment) -> Response:
+        if int(request.get("CONTENT_LENGTH") or 0) > MAX_BODY_BYTES:
+            return _text(HTTPStatus.REQUEST_ENTITY_TOO_LARGE, f"The task takes at most {MAX_BODY_BYTES} bytes.")
         try:
             outcome = self.pool.run(lambda: event_of(request), WAIT_SECONDS)
             if outcome.result == WORKED:
                 return response_of(outcome.output)
             if outcome.result == TIMED_OUT:
                 return _text(HTTPStatus.GATEWAY_TIMEOUT, "The task did not end in time.")
+            if outcome.result == NOT_STARTED:
+                return _text(HTTPStatus.SERVICE_UNAVAILABLE, "The task could not start.")
         except BusyError:
             return _text(HTTPStatus.SERVICE_UNAVAILABLE, "The task is busy.", ("Retry-After", str(WAIT_SECONDS)))
-        except ValueError as error:
+        except (TypeError, ValueError) as error:
             LOGGER.warning("http event %r printed an invalid response: %s", request["HTTP_X_REQUEST_ID"], error)
         return _text(HTTPStatus.BAD_GATEWAY, "The task failed.")

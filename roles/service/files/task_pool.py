@@ -11,7 +11,7 @@ from typing import Any
 
 from prometheus_client import Counter, Gauge
 from service_host import STEADY_SECONDS, FailedError
-from task_run import FAILED, TIMED_OUT, WORKED, Outcome, Run
+from task_run import FAILED, NOT_STARTED, TIMED_OUT, WORKED, Outcome, Run
 
 MAX_WAITING = 32
 MAX_PAUSE_SECONDS = 60
@@ -38,7 +38,7 @@ class Pool:
         self._pause, self._warm_at = 1, 0.0
         # Why it takes no events yet. An image whose containers cannot wait must fail its deploy.
         self.problem = "its warm containers are starting" * bool(task["warm"])
-        for result in (WORKED, FAILED, TIMED_OUT):
+        for result in (WORKED, FAILED, TIMED_OUT, NOT_STARTED):
             RUNS.labels(result)
         CONTAINERS.labels("busy").set_function(lambda: self._busy)
         CONTAINERS.labels("warm").set_function(lambda: len(self._warm))
@@ -52,7 +52,7 @@ class Pool:
             try:
                 outcome = (warm or self._start()).handle(given, self._task["timeout_seconds"])
             except (FailedError, OSError) as error:
-                outcome = Outcome(FAILED, f"could not start: {error}")
+                outcome = Outcome(NOT_STARTED, f"could not start: {error}")
         finally:
             if warm:
                 warm.discard()

@@ -17,12 +17,12 @@ from pika.adapters.utils.connection_workflow import AMQPConnectorException
 from pika.exceptions import AMQPError
 from prometheus_client import Gauge
 from task_pool import LOGGER, BusyError, Pool
-from task_run import FAILED, MAX_BODY_BYTES, WORKED, Outcome, body_fields
+from task_run import FAILED, MAX_BODY_BYTES, NOT_STARTED, WORKED, Outcome, body_fields
 
 ATTEMPT, REASON = "x-freehold-attempt", "x-freehold-reason"
 # With these headers, RabbitMQ would drop a retry as a cycle, or copy it to other queues again.
 NOT_COPIED = ("x-death", "x-first-death-", "x-last-death-", "x-delivery-count", "x-freehold-")
-RECONNECT_SECONDS = 2
+RECONNECT_SECONDS, HOLD_SECONDS = 2, 30
 CONNECTED = Gauge("freehold_task_consuming", "Whether the runner takes the messages of its queue.", ["queue"])
 
 
@@ -49,6 +49,9 @@ class Message:
 
     def settle(self, channel: BlockingChannel, task: Mapping[str, Any], outcome: Outcome) -> None:
         """Acknowledge it. After a failure, first put a copy into the queue for its retry, or into the dead letters."""
+        if outcome.result == NOT_STARTED:
+            channel.basic_reject(self._tag, requeue=True)
+            return
         if outcome.result != WORKED:
             copy = self._properties
             if self._attempt <= len(task["waits"]) and len(self._body) <= MAX_BODY_BYTES:
@@ -90,6 +93,15 @@ class Consumer:
         found.host, found.blocked_connection_timeout = "127.0.0.1", 300
         return found
 
+    def _run(self, message: Message) -> Outcome:
+        outcome = message.run(self._pool)
+        if outcome.result == NOT_STARTED:
+            # A broken host fails fastest, and would otherwise get most messages.
+            self._stop.wait(HOLD_SECONDS)
+        if outcome.result != WORKED and self._stop.is_set():  # perhaps the host shuts down
+            raise BusyError
+        return outcome
+
     def _consume(self, connection: pika.BlockingConnection, threads: ThreadPoolExecutor) -> None:
         running: dict[Future[Outcome], Message] = {}
 
@@ -99,13 +111,14 @@ class Consumer:
 
         def take(_: object, how: pika.spec.Basic.Deliver, properties: pika.BasicProperties, body: bytes) -> None:
             message = Message(how.delivery_tag, properties, body)
-            run = threads.submit(message.run, self._pool)
+            run = threads.submit(self._run, message)
             running[run] = message
             run.add_done_callback(wake)
 
         channel = connection.channel()
         channel.confirm_delivery()
-        channel.basic_qos(prefetch_count=self._task["concurrency"])
+        # A long queue must leave a place for requests.
+        channel.basic_qos(prefetch_count=max(self._task["concurrency"] - self._task["has_routes"], 1))
         tag = channel.basic_consume(self._task["queue"], take)
         self.problem = ""
         self._connected.set(1)

@@ -15,12 +15,13 @@ from dataclasses import dataclass
 from job_container import ON_EVENT, Container
 
 MAX_BODY_BYTES, MAX_OUTPUT_BYTES = 2**20, 4 * 2**20
-WORKED, FAILED, TIMED_OUT = "worked", "failed", "timeout"
+WORKED, FAILED, TIMED_OUT, NOT_STARTED = "worked", "failed", "timeout", "not_started"
+PODMAN_FAILED = 125
 
 
 @dataclass(frozen=True)
 class Outcome:
-    """How a run ended. `result` is WORKED, FAILED or TIMED_OUT, and `text` says it for people."""
+    """How a run ended. `result` is one of the four above, and `text` says it for people."""
 
     result: str
     text: str
@@ -65,6 +66,8 @@ def exchange(process: subprocess.Popen[bytes], given: bytes, seconds: float, *, 
         status = process.wait(max(give_up - time.monotonic(), 1))
     except subprocess.TimeoutExpired:
         return late
+    if status == PODMAN_FAILED:
+        return Outcome(NOT_STARTED, "could not start: Podman failed")
     return Outcome(FAILED, f"failed with status {status}") if status else Outcome(WORKED, WORKED, bytes(output))
 
 
@@ -80,9 +83,11 @@ class Run:
 
     def __init__(self, container: Container, command: list[str]) -> None:
         self._stack = ExitStack()
+        # To systemd, an end by SIGTERM is a success. A run that a shutdown stops would then count as done.
+        options = ["--pipe", "--property=KillSignal=SIGKILL"]
         pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
         self.process = self._stack.enter_context(
-            container.running(ON_EVENT, command, ["--pipe"], ["--interactive"], **pipes)
+            container.running(ON_EVENT, command, options, ["--interactive"], **pipes)
         )
         self.started = time.monotonic()
 

@@ -49,7 +49,7 @@ def main(service: str, registry: str) -> None:
     for number in STOP_SIGNALS:
         signal.signal(number, lambda *_: stop.set())
     task = json.loads(Path(HOME, service, "task.json").read_bytes())
-    container = Container.of(service, "user", registry)
+    container = Container.of(service, "user", registry).frozen(Path(os.environ["RUNTIME_DIRECTORY"]))
     pool = Pool(task, lambda: Run(container, task["command"]))
     consumers = [Consumer(task, Path(container.secrets), pool, stop)] if task["queue"] else []
 
@@ -63,7 +63,8 @@ def main(service: str, registry: str) -> None:
         Application(pool, problem, task["has_routes"]),
         listen=task["listen"],
         threads=threads,
-        max_request_body_size=MAX_BODY_BYTES + 1,
+        # Above the limit of an event: a client that is refused in the middle of its upload loses its connection.
+        max_request_body_size=10 * MAX_BODY_BYTES + 1,
         clear_untrusted_proxy_headers=False,
     )
     _started(server.run, stop)
