@@ -80,7 +80,9 @@ __host_proxy_figures: >-
          {'name': 'replica-targets', 'metrics_port': topology_ports.replicas, 'metrics': '/targets'}]
         if __host_proxy_services else []) }}
 
+__host_proxy_save_state: /usr/local/lib/freehold/save-proxy-state
 __host_proxy_files:
+  - {copy: save-state, dest: "{{ __host_proxy_save_state }}", mode: "0755"}
   - {src: withdraw.j2, dest: /usr/local/lib/freehold/withdraw, mode: "0755"}
   - {src: host-proxy.service.j2, dest: /etc/systemd/system/host-proxy.service}
   - src: haproxy.cfg.j2
