@@ -20,6 +20,8 @@ from typing import Any
 PKI = "/etc/freehold/pki"
 # What unattended-upgrades leaves alone, and where the versions that Debian has are known from.
 PACKAGES, LISTS = "/etc/apt/apt.conf.d/52freehold-packages", "/var/lib/apt/lists"
+# A replica is crashing after this many restarts, until it has run for this long.
+CRASHES, STEADY_SECONDS = 3, 30
 OLD_DAYS = 7
 PENDING = "/usr/local/lib/freehold/pending-updates"
 PATRONI = "/etc/freehold/patroni/patroni.yml"
@@ -246,12 +248,10 @@ def units(started: list[str]) -> dict[str, str]:
     patterns = {unit for unit in PARTS.values() if unit.endswith(".service")}
     patterns |= {f"{name}.service" for name in (*SERVICES, *SCALING)}
     listed = json.loads(run("systemctl", "list-units", "--type=service", "--all", "--output=json"))
-    services = [line["unit"] for line in listed if "@" in line["unit"] and line["unit"].split("@")[0] in networks()]
-    return {
+    return crashing() | {
         line["unit"].removesuffix(".service"): line["sub"] if line["active"] == "active" else line["active"]
         for line in listed
         if line["active"] == "failed"
-        or line["unit"] in services
         or (
             line["load"] == "loaded"
             and any(fnmatch.fnmatch(line["unit"], pattern) for pattern in patterns)
@@ -260,11 +260,16 @@ def units(started: list[str]) -> dict[str, str]:
     }
 
 
-def networks() -> set[str]:
-    """Return the names of the services that have a network, and so run, on this host."""
-    folder = "/etc/containers/systemd"
-    files = os.listdir(folder) if os.path.isdir(folder) else []
-    return {name.removeprefix("svc-").removesuffix(".network") for name in files if name.endswith(".network")}
+def crashing() -> dict[str, str]:
+    """Return the replicas that keep ending. systemd starts them again and again, so they never count as failed."""
+    shown = run("systemctl", "show", "--property=Id,NRestarts,ExecMainStartTimestampMonotonic", "svc-*@*.service")
+    replicas = [dict(line.split("=", 1) for line in block.splitlines()) for block in shown.split("\n\n") if block]
+    return {
+        one["Id"].removesuffix(".service"): f"crashing ({one['NRestarts']} restarts)"
+        for one in replicas
+        if int(one["NRestarts"]) >= CRASHES
+        and time.monotonic() - int(one["ExecMainStartTimestampMonotonic"]) / 1e6 < STEADY_SECONDS
+    }
 
 
 def status(vip: str = "") -> dict[str, Any]:

@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from tests.support import deploys, images
+from tests.support.commands import freehold
 from tests.support.site import PATIENCE_SECONDS, Site
 
 LAYERS = "/var/lib/containers/storage/overlay-layers/layers.json"
@@ -114,6 +115,19 @@ def test_a_replica_that_is_killed_comes_back(site: Site) -> None:
     while running(site)[host] != image or site.ask(host, f"systemctl show -P MainPID {UNIT}") == before:
         assert time.monotonic() < until, site.ask(host, f"systemctl status {UNIT} || true")
         time.sleep(0.5)
+
+
+def test_status_names_a_replica_that_keeps_crashing(site: Site) -> None:
+    host, unit = site.groups["app"][0], "svc-crashes@1"
+    site.ask(
+        host, f"sudo systemd-run --collect -u {unit} -pRestart=always -pRestartSec=1 -pStartLimitIntervalSec=0 false"
+    )
+    try:
+        site.ask(host, f"until [ $(systemctl show -P NRestarts {unit}) -ge 3 ]; do sleep 1; done")
+        with pytest.raises(AssertionError, match=f"{host}: {unit} is crashing"):
+            freehold("status")
+    finally:
+        site.ask(host, f"sudo systemctl stop {unit}")
 
 
 @pytest.mark.slow("five minutes", "services")
