@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from freehold import paths, up
+from freehold import changed_images, paths, up
 from freehold.command import hint
 from freehold.errors import UserError
 from freehold.progress import console
@@ -21,6 +21,8 @@ def replace(inventory: str, *, pause: bool, downtime: bool) -> None:
         raise UserError(f"{paths.short(folder)} has no certificate authority. Run this where the state folder is.")
     # It names the step that has not been completed.
     record = folder / "replacement"
+    if not record.exists():
+        changed_images.refuse_waiting(inventory)
     names = list(STEPS)
     first = record.read_text(encoding="utf-8").strip() if record.exists() else names[0]
     if first not in names:

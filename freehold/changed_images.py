@@ -8,6 +8,7 @@ from ansible.module_utils.parsing.convert_bool import boolean
 
 from freehold import history, image_names, playbooks
 from freehold.command import hint
+from freehold.errors import UserError
 from freehold.progress import notes
 
 
@@ -51,3 +52,11 @@ def due(inventory: str) -> list[Deploy]:
     for image, archive in groups:
         image_names.resolve(image, archive, [])  # refuses a mistyped tag before the hosts get its settings
     return [Deploy(names, *source) for source, names in groups.items()]
+
+
+def refuse_waiting(inventory: str) -> None:
+    """Raise UserError if a deploy is due. site.yml alone would give the old image the settings of the new one."""
+    if names := [name for deploy in due(inventory) for name in deploy.services]:
+        raise UserError(
+            f"`image` of {', '.join(names)} has changed. First run: {hint('converge', inventory=inventory)}"
+        )

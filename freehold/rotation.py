@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from freehold import paths, playbooks, recovery_sheet, secrets, up
+from freehold import changed_images, paths, playbooks, recovery_sheet, secrets, up
 from freehold.command import hint
 from freehold.errors import UserError
 from freehold.locks import locked
@@ -167,6 +167,7 @@ def _next_sheet(inventory: str, folder: Path, passphrase: str, code: str) -> She
 def _begin(inventory: str, code: str) -> None:
     """Write the first step into the vault."""
     vault = Vault(inventory)
+    changed_images.refuse_waiting(inventory)
     plan, kept = _plan(inventory, vault)
     for name, why in sorted(kept.items()):
         console.print(f"{name} stays: {why}.", markup=False)

@@ -98,6 +98,9 @@ def test_a_tag_is_resolved_when_it_is_deployed_and_only_then(site: Site, vendor:
     with pytest.raises(UserError, match="Check its name"):
         changed_images.due(site.inventory)
     following = vendor.publish("1.6", "following")
+    for command in (["replace-ca"], ["secrets", "rotate"]):
+        with pytest.raises(AssertionError, match=f"`image` of {NAME} has changed"):
+            freehold(*command)
     freehold("converge", seconds=SECONDS)
     assert running(site) == {following}
 
