@@ -468,6 +468,8 @@ class Databases:
                     f'GRANT pg_monitor TO "{monitor}"',
                 )
             self._access(cursor, "postgres", [pooler, "rewind", monitor])
+            # One connection to it would keep everybody from creating a database.
+            self._access(cursor, "template1", [monitor])
             for database in self._module.params["databases"]:
                 name, owner = database["name"], database["owner"]
                 if name not in owners:
