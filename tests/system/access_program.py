@@ -22,7 +22,7 @@ def queues(name: str) -> None:
 
 
 def keys(pattern: str) -> None:
-    valkey.ValkeyCluster.from_url(os.environ["REDIS_URL"]).get(pattern.replace("*", "key"))
+    valkey.ValkeyCluster(url=os.environ["REDIS_URL"]).get(pattern.replace("*", "key"))
 
 
 def secret(name: str) -> None:

@@ -96,7 +96,7 @@ def runs_of(site: Site, ids: list[str]) -> list[dict[str, Any]]:
 
 
 def at_once(runs: list[dict[str, Any]]) -> int:
-    return max(sum(other["began"] <= one["began"] < other["ended"] for other in runs) for one in runs)
+    return max(sum(1 for other in runs if other["began"] <= one["began"] < other["ended"]) for one in runs)
 
 
 def containers(site: Site, name: str) -> list[int]:

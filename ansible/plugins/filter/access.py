@@ -45,8 +45,8 @@ def _passwords(host: Mapping[str, Any]) -> Iterator[tuple[object, Right]]:
         yield from ((users.get(name), ("database", database["name"], USE)) for name in database.get("users") or [])
     for user in host["rabbitmq"]:
         for one in user.get("permissions") or []:
-            may = (f"{key} {one[key]}" for key in ("read", "write", "configure") if one.get(key, "") not in ("", "^$"))
-            yield user["password"], ("queues", one["vhost"], ", ".join(may))
+            has = (f"{key} {one[key]}" for key in ("read", "write", "configure") if one.get(key, "") not in ("", "^$"))
+            yield user["password"], ("queues", one["vhost"], ", ".join(has))
     for user in host["valkey"]:
         yield from ((user["password"], ("valkey", pattern, USE)) for pattern in user["key_patterns"])
     for client in host["clients"]:
