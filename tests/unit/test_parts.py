@@ -82,6 +82,8 @@ def test_every_slow_test_belongs_to_a_part() -> None:
     )
     named = {line.split('"')[3] for line in listed.stdout.splitlines()}
     assert named == {
+        "access",
+        "tasks",
         *("needs", "daily", "compose", "valkey"),
         *("lab", "aws", "watching", "services", "scaling", "hosts", "stores", "tiers", "servers", "upgrade", "package"),
         *("buckets", "backups", "recovery", "drills", "overload", "rotation", "secrets", "postgres", "updates"),
