@@ -1013,7 +1013,7 @@ argument_specs:
               - task
           task:
             description: What starts a task, and the limits of its runs (docs/how-to/tasks.md).
-            type: dict
+            type: raw
             default: {}
           hosts:
             description: Inventory group whose hosts run it.
