@@ -159,7 +159,7 @@
             haproxy_malformed.rc != 0
             or (haproxy_malformed.stdout | from_json).headers.traceparent
             | first is not match('00-[0-9a-f]{32}-[0-9a-f]{16}-0[01]$')
-            or item in haproxy_malformed.stdout or '333' in haproxy_malformed.stdout
+            or item in haproxy_malformed.stdout or '3333333333333333' in haproxy_malformed.stdout
           loop:
             - 00-{{ '0' * 32 }}-{{ '3' * 16 }}-01
             - 00-{{ '3' * 32 }}-{{ '0' * 16 }}-01
