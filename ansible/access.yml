@@ -33,6 +33,7 @@
              | flatten | unique }}
       no_log: true
 
+    # Once, because the rows cover all hosts.
     - name: Print the rows
       ansible.builtin.debug:
         msg: "{{ __access_inventory | freehold.platform.access_rows }}"

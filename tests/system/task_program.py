@@ -19,7 +19,7 @@ if event["source"] != "http":
 elif what == "print":
     sys.stdout.write(value)
 elif what == "exec":
-    os.execvp("sh", ["sh", "-c", value])  # noqa: S606
+    os.execvp("sh", ["sh", "-c", value])  # noqa: S606  (the test chooses the command)
 else:
     time.sleep(float(value) if what == "sleep" else 0)
     Path("/tmp/used").touch(exist_ok=False)  # noqa: S108  (fails if a container got two events)
