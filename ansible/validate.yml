@@ -22,7 +22,7 @@
   tasks:
     - name: Check the variables that all roles share
       freehold.platform.preflight:
-        roles: [topology]
+        roles: [topology, sample_shop]
       run_once: true
 
     - name: Warn about a state folder that another inventory uses too

@@ -32,7 +32,9 @@ from dashboards.sheets import slo as slo_sheet
 
 ROOT = Path(__file__).resolve().parent.parent
 BUILT = ROOT / "dashboards" / "build"
-RULES = ROOT / "roles" / "prometheus" / "files" / "rules" / "slo.yml"
+# Dashboards that app/platform.yml installs.
+OF_SAMPLE = ("orders", "slo", "tests")
+RULES = ROOT / "app" / "alerts" / "slo.yml"
 README = ROOT / "README.md"
 BEGIN, END = "<!-- objectives: made by `make dashboards` -->\n", "<!-- end of objectives -->\n"
 
@@ -78,7 +80,9 @@ def wanted() -> dict[Path, str]:
         ValueError: the README has no place for the table.
     """
     levels = slo.load()
-    files = {BUILT / f"{name}.json": text(made) for name, made in sheets().items()}
+    files = {
+        BUILT / ("sample" if name in OF_SAMPLE else "") / f"{name}.json": text(made) for name, made in sheets().items()
+    }
     readme = README.read_text(encoding="utf-8")
     if BEGIN not in readme or END not in readme:
         raise ValueError(
@@ -95,17 +99,17 @@ def wanted() -> dict[Path, str]:
 def outdated() -> dict[Path, str | None]:
     """Return the outdated files with the content that they should have, or None for files to delete."""
     files = wanted()
-    gone: dict[Path, str | None] = {path: None for path in BUILT.glob("*") if path not in files}
+    gone: dict[Path, str | None] = {path: None for path in BUILT.rglob("*.*") if path not in files}
     return gone | {path: said for path, said in files.items() if not path.exists() or path.read_text() != said}
 
 
 def write() -> list[Path]:
     """Update the outdated files and return their paths."""
     changed = outdated()
-    BUILT.mkdir(exist_ok=True)
     for path, said in changed.items():
         if said is None:
             path.unlink()
         else:
+            path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text(said, encoding="utf-8")
     return list(changed)

@@ -1,5 +1,5 @@
 ---
-# What users are promised. `make dashboards` generates the rules and alerts in roles/prometheus/files/rules/slo.yml, the
+# What users are promised. `make dashboards` generates the rules and alerts in app/alerts/slo.yml, the
 # dashboard SLO and the table in README.md from this file. `events` counts all events, `good` the good ones.
 days: 30
 # No alert fires for fewer bad events than this in its long window, whatever their share is. At night there are few

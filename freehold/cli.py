@@ -99,9 +99,10 @@ def freehold() -> None:
         Option(["--alerts"], example="ops@example.com", help="Who gets alerts: an email address, a webhook, or none."),
         Option(["--mail-server"], default="", example="mail.example.com:587", help="Mail server for alerts."),
         Option(["--mail-user"], default="", example="freehold", help="User of the mail server."),
+        Option(["--empty"], is_flag=True, help="Leave the sample shop out of this inventory."),
     ],
 )
-def _init(name: Path | None, **given: str | None) -> None:
+def _init(name: Path | None, *, empty: bool, **given: str | None) -> None:
     """Create a project: a folder with inventories and settings, in which all other commands work.
 
     With `--hosts`, also write an inventory for your servers, in the new project or in that of the current folder. It
@@ -111,7 +112,9 @@ def _init(name: Path | None, **given: str | None) -> None:
 
     if name is None and not given["hosts"]:
         raise click.UsageError("Give the name of a new folder, or --hosts.")
-    wishes = questions.ask(given) if given["hosts"] else None
+    if empty and not given["hosts"]:
+        raise click.UsageError("--empty needs --hosts. For a lab, set `sample_shop_enabled: false` in its inventory.")
+    wishes = questions.ask(given, sample_shop=not empty) if given["hosts"] else None
     # After an error, the same command continues in the project that it created.
     if name and not (wishes and paths.is_project(name)):
         project.create(name)

@@ -243,7 +243,7 @@ def managed(machines: list[Host], load: Load) -> Iterator[Item]:
     yield Item("PostgreSQL (Aurora), one write per order", "aurora_io", load.millions * load.orders)
     yield Item("Valkey (ElastiCache), cache.t4g.small", "valkey_t4g_small", VALKEY_NODES * HOURS)
     yield Item("queue (SQS), three requests per order", "sqs_requests", load.millions * load.orders * SQS_REQUESTS)
-    rules = "".join(path.read_text() for path in (paths.ROLES / "prometheus/files/rules").glob("*.yml"))
+    rules = "".join(path.read_text() for path in paths.rule_files())
     alerts = len(re.findall(r"^ *- alert:", rules, re.MULTILINE))
     yield Item("metrics (CloudWatch)", "cloudwatch_metric", METRICS)
     yield Item("alarms (CloudWatch), one per alert of Freehold", "cloudwatch_alarm", alerts)

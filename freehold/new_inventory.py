@@ -50,6 +50,7 @@ class Wishes:
     alerts: str  # an email address, the address of a webhook, or `none`
     mail: Mail | None = None
     secrets: dict[str, str] = field(default_factory=dict)
+    sample_shop: bool = True
 
 
 def create(wishes: Wishes) -> None:
@@ -70,7 +71,7 @@ def create(wishes: Wishes) -> None:
         notes.print(f"Sent a test alert to {wishes.alerts}.", markup=False)
     settings, kept = variables(wishes, network, reports, receivers)
     texts = {"hosts.yml": hosts(wishes, network, reports), "group_vars/all/main.yml": _with_common(settings)}
-    password = _vault(folder, wishes.inventory, kept)
+    password = _vault(folder, wishes.inventory, secrets.made_up(with_sample=wishes.sample_shop) | kept)
     for name, text in texts.items():
         (folder / name).write_text(text, encoding="utf-8")
     _tell(wishes, network, password)
@@ -127,6 +128,8 @@ def variables(
     has_vip = wishes.vip != DNS
     found: dict[str, Any] = {"ansible_host": "{{ address }}", "ansible_user": wishes.user}
     found["topology_vip"] = wishes.vip if has_vip else ""
+    if not wishes.sample_shop:
+        found["sample_shop_enabled"] = False
     if wishes.claim:
         found["keepalived_claim"] = wishes.claim
     if wishes.domain:
@@ -171,7 +174,7 @@ def _vault(folder: Path, inventory: str, kept: dict[str, Any]) -> Path:
     vault = folder / "group_vars" / "all" / "vault.yml"
     vault.parent.mkdir(parents=True)
     command = ["ansible-vault", "encrypt", "--output", str(vault), "-"]
-    text = secrets.as_yaml(secrets.made_up() | kept)
+    text = secrets.as_yaml(kept)
     done = subprocess.run(
         command,
         input=text,

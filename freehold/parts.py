@@ -58,9 +58,10 @@ def _package(current: Phase) -> Result:
     return run_checks([pytest("package", ["tests/package"], {**os.environ, PART: "package"})], current)
 
 
-def _servers(name: str, current: Phase) -> Result:
+def _servers(name: str, current: Phase, path: str = "tests/servers") -> Result:
+    """Run tests that build their hosts themselves."""
     with testing.lab("test", current) as env:
-        return run_checks([pytest(f"part {name}", ["tests/servers"], {**env, PART: name})], current)
+        return run_checks([pytest(f"part {name}", [path], {**env, PART: name})], current)
 
 
 PARTS: dict[str, Part] = {
@@ -90,6 +91,8 @@ PARTS: dict[str, Part] = {
     "tasks": Part("tasks for requests, messages and times", _in_lab("tasks", "tests/system", layout="three")),
     "access": Part("what services and operators may use", _in_lab("access", "tests/system", layout="three")),
     "compose": Part("a Compose file, built and deployed twice", _in_lab("compose", "tests/system", layout="three")),
+    "tutorial": Part("the commands of the tutorial", _in_lab("tutorial", "tests/system", layout="three")),
+    "empty": Part("a new lab without the sample shop", partial(_servers, "empty", path="tests/lab")),
     "valkey": Part("Celery and BullMQ with a Valkey of their own, during faults", _valkey),
     "scaling": Part(
         "replicas and app hosts that follow the load", _in_lab("scaling", "tests/system", "tests/operations")

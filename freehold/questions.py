@@ -24,7 +24,7 @@ MAIL_PASSWORD, CLAIM_TOKEN = "MAIL_PASSWORD", "CLAIM_TOKEN"
 DOMAIN = re.compile(r"([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)+[a-z]([a-z0-9-]*[a-z0-9])?")
 
 
-def ask(given: Mapping[str, str | None]) -> Wishes:
+def ask(given: Mapping[str, str | None], *, sample_shop: bool = True) -> Wishes:
     """Return all that the inventory needs.
 
     Raises:
@@ -54,7 +54,9 @@ def ask(given: Mapping[str, str | None]) -> Wishes:
         user = "" if user == NONE else user
         password = _secret(f"Password of {user}", MAIL_PASSWORD) if user else ""
         mail = Mail(server, user if "@" in user else alerts, user, password)
-    return Wishes(str(given["inventory"]), hosts, str(given["user"]), domain, vip, claim, alerts, mail, kept)
+    return Wishes(
+        str(given["inventory"]), hosts, str(given["user"]), domain, vip, claim, alerts, mail, kept, sample_shop
+    )
 
 
 def virtual_ip(text: str) -> str:

@@ -38,9 +38,9 @@ def random_text() -> str:
     return "".join(secrets.choice(CHARACTERS) for _ in range(LENGTH))
 
 
-def made_up() -> dict[str, str]:
+def made_up(*, with_sample: bool = True) -> dict[str, str]:
     """Return a random value for every secret."""
-    return {name: random_text() for name in specs.secrets()}
+    return {name: random_text() for name in specs.secrets(with_sample=with_sample)}
 
 
 class _Literal(yaml.SafeDumper):

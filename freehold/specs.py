@@ -12,6 +12,8 @@ from freehold import paths
 
 # The first name hides the file from Ansible.
 FILES = ("meta/variables.yml", "meta/argument_specs.yml")
+# Its specs do not repeat its defaults.
+SAMPLE = "sample_shop"
 
 
 @dataclass(frozen=True)
@@ -28,7 +30,7 @@ class Role:
 
 def roles() -> list[Role]:
     """Return every role that has argument specs, by name."""
-    return [read(path.parent.parent) for path in sorted(paths.ROLES.glob("*/meta/argument_specs.yml"))]
+    return [read(path) for path in sorted(paths.ROLES.iterdir()) if any((path / file).exists() for file in FILES)]
 
 
 def read(path: Path) -> Role:
@@ -36,14 +38,17 @@ def read(path: Path) -> Role:
     specs = next(file for file in FILES if (path / file).exists())
     entries = yaml.safe_load((path / specs).read_text())["argument_specs"]
     main = next(iter(entries.values()))
-    defaults = path / "defaults/main.yml"
+    file, options = path / "defaults/main.yml", main.get("options") or {}
+    defaults = (yaml.safe_load(file.read_text()) or {}) if file.exists() else {}
+    if path.name == SAMPLE:
+        options = {name: {**option, "default": defaults[name]} for name, option in options.items()}
     return Role(
         name=path.name,
         path=path,
         specs=specs,
         description=main.get("short_description", ""),
-        defaults=(yaml.safe_load(defaults.read_text()) or {}) if defaults.exists() else {},
-        options=main.get("options") or {},
+        defaults=defaults,
+        options=options,
     )
 
 
@@ -53,13 +58,13 @@ def kind(option: dict[str, Any]) -> str:
     return str(option.get("type", "str")) + (f" of {elements}" if elements else "")
 
 
-def secrets() -> dict[str, list[str]]:
+def secrets(*, with_sample: bool = True) -> dict[str, list[str]]:
     """Return the names of all secrets, each with what takes it.
 
     Those are the roles' str options with `no_log: true`, and what the order service names as its own.
     """
     found: dict[str, list[str]] = {}
-    for role in roles():
+    for role in (role for role in roles() if with_sample or role.name != SAMPLE):
         for name, option in role.options.items():
             if option.get("no_log") and option.get("type") == "str":
                 found.setdefault(name, []).append(role.name)

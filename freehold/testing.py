@@ -86,7 +86,7 @@ def lint(current: Phase) -> Result:
         Check("shellcheck", ["shellcheck", "--external-sources", *shell]),
     ]
     checks += [
-        Check("alert rules", [promtool, "check", "rules", *tracked("roles/prometheus/files/rules/*.yml")]),
+        Check("alert rules", [promtool, "check", "rules", *map(str, paths.rule_files())]),
         Check("alert tests", [promtool, "test", "rules", *tracked("tests/alerts/*.yml")]),
     ]
     if suites:

@@ -28,8 +28,10 @@ def access_token(inventory: str) -> str:
     Raises:
         TokenError: the identity provider does not answer, or refuses.
     """
-    names = ("topology_issuer", "topology_state_dir", "keycloak_smoke_secret")
+    names = ("topology_issuer", "topology_state_dir", "keycloak_smoke_secret", "topology_application")
     found = next(iter(playbooks.variables(inventory, "identity", *names).values()))
+    if not found["topology_application"]:
+        raise TokenError(f"This token is for the sample shop, and sample_shop_enabled is false in {inventory}.")
     authority = Path(found["topology_state_dir"], "pki", "ca.crt")
     return request(found["topology_issuer"], authority, "smoke", found["keycloak_smoke_secret"])
 

@@ -1,6 +1,7 @@
 ---
 # Each alert fires when its condition is met, and stays quiet just below that.
-rule_files: [../../roles/prometheus/files/rules/data.yml]
+rule_files: [../../roles/prometheus/files/rules/data.yml, ../../app/alerts/orders.yml]
+group_eval_order: [data, orders]
 evaluation_interval: 15s
 tests:
   - name: "EtcdNoLeader: one member has no leader"
@@ -96,7 +97,7 @@ tests:
             exp_annotations:
               dashboard: "/d/freehold-postgresql"
               runbook: "docs/runbooks/PostgresNoPrimary.md"
-              summary: "PostgreSQL has no primary (value: 0). Orders are accepted and wait in their queues."
+              summary: "PostgreSQL has no primary (value: 0). Services cannot write."
   - name: "PostgresNoPrimary: not yet"
     interval: 15s
     input_series:
@@ -166,7 +167,7 @@ tests:
             exp_annotations:
               dashboard: "/d/freehold-postgresql"
               runbook: "docs/runbooks/PostgresNoSynchronousStandby.md"
-              summary: "The PostgreSQL primary has 0 synchronous standbys. New orders are on one disk only."
+              summary: "The PostgreSQL primary has 0 synchronous standbys. New data is on one disk only."
   - name: "PostgresNoSynchronousStandby: not yet"
     interval: 15s
     input_series:
@@ -442,7 +443,7 @@ tests:
             exp_annotations:
               dashboard: "/d/freehold-rabbitmq"
               runbook: "docs/runbooks/RabbitmqQueueWithoutConsumer.md"
-              summary: "The queue intake-1 has 0 consumers, so its orders wait."
+              summary: "The queue intake-1 has 0 consumers, so its messages wait."
   - name: "RabbitmqQueueWithoutConsumer: not yet"
     interval: 15s
     input_series:
@@ -470,7 +471,7 @@ tests:
             exp_annotations:
               dashboard: "/d/freehold-rabbitmq"
               runbook: "docs/runbooks/RabbitmqQueueLong.md"
-              summary: "20000 orders wait in the queue intake-1."
+              summary: "20000 messages wait in the queue intake-1."
   - name: "RabbitmqQueueLong: not yet"
     interval: 15s
     input_series:

@@ -1,6 +1,6 @@
 ---
 # Each alert fires when its condition is met, and stays quiet just below that.
-rule_files: [../../roles/prometheus/files/rules/orders.yml]
+rule_files: [../../app/alerts/orders.yml]
 evaluation_interval: 15s
 tests:
   - name: "OrdersWorkerPaused: for longer than a failover takes"

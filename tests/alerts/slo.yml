@@ -1,6 +1,6 @@
 ---
 # Each alert fires at its burn rate, and not at the lower rate of a slower one.
-rule_files: [../../roles/prometheus/files/rules/slo.yml]
+rule_files: [../../app/alerts/slo.yml]
 evaluation_interval: 1m
 # Without a fixed order, a rule may or may not see the newest values of the rules before it.
 group_eval_order: [service levels, "service levels, long windows", "service levels, days", "service levels, alerts"]

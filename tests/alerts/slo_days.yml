@@ -1,6 +1,6 @@
 ---
 # Tests over hours and days. Their steps are longer than those of other tests, otherwise they would take minutes.
-rule_files: [../../roles/prometheus/files/rules/slo.yml]
+rule_files: [../../app/alerts/slo.yml]
 evaluation_interval: 4m
 # Without a fixed order, a rule may or may not see the newest values of the rules before it.
 group_eval_order: [service levels, "service levels, long windows", "service levels, days", "service levels, alerts"]

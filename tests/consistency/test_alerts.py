@@ -10,8 +10,10 @@ from typing import Any
 import pytest
 import yaml
 
+from freehold import paths
+
 ROOT = Path(__file__).resolve().parent.parent.parent
-RULES = sorted(ROOT.glob("roles/prometheus/files/rules/*.yml"))
+RULES = paths.rule_files()
 RUNBOOKS = ROOT / "docs/runbooks"
 SEVERITIES = {"critical", "warning"}
 SECTIONS = ("## What it means", "## Look here", "## Do this")

@@ -42,7 +42,7 @@ def test_options_are_described_and_typed(role: specs.Role) -> None:
 def test_public_variables_carry_the_name_of_the_role(role: specs.Role) -> None:
     """A variable belongs to a role that one can tell; secrets may be shared by those that need them."""
     for name, option in role.options.items():
-        shared = option.get("no_log") or name in ("services", "external")
+        shared = option.get("no_log") or name in ("services", "external") or name.startswith("topology_order")
         assert shared or name.startswith(f"{role.name}_"), f"{name}: does not begin with {role.name}_"
 
 

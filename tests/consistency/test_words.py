@@ -105,7 +105,9 @@ TEXTS: dict[str, Callable[[], Iterator[Text]]] = {
     "READMEs of roles": lambda: pages("roles/*/README.md"),
     "argument specs": lambda: values(lambda key, _: key in {"description", "short_description"}, "roles/*/meta/*.yml"),
     "names": names,
-    "alerts": lambda: values(lambda key, _: key in {"summary", "description"}, "roles/prometheus/files/rules/*.yml"),
+    "alerts": lambda: values(
+        lambda key, _: key in {"summary", "description"}, "roles/prometheus/files/rules/*.yml", "app/alerts/*.yml"
+    ),
     "refusals": lambda: values(lambda key, _: key == "msg", "roles/*/vars/main.yml", "ansible/**/*.yml"),
     "commands": lambda: messages("freehold/**/*.py"),
     "modules": lambda: messages("ansible/plugins/**/*.py"),

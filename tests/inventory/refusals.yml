@@ -356,6 +356,8 @@ alertmanager:
   - vars: {alertmanager_group_wait: soon}
     says: ["must be durations such as 30s or 4h (not soon)"]
 prometheus:
+  - vars: {prometheus_rule_files: [/nowhere/shop]}
+    says: [prometheus_rule_files must have absolute paths of files, /nowhere/shop]
   - vars: {prometheus_probes: ["http://10.0.0.1/"]}
     says: ["prometheus_probes: every URL must start with https:// and a host name (not http://10.0.0.1/)"]
   - vars: {prometheus_grafana_url: "https://grafana.example/"}
@@ -391,6 +393,8 @@ oauth2_proxy:
   - vars: {oauth2_proxy_session_minutes: 0}
     says: [oauth2_proxy_session_minutes must be between 1 and 1440 (it is 0)]
 grafana:
+  - vars: {grafana_dashboard_files: [/nowhere/shop]}
+    says: [grafana_dashboard_files must have absolute paths of files, /nowhere/shop]
   - facts: {architecture: aarch64}
     says: ["ops1 is aarch64: Grafana runs on x86_64"]
   - vars: {__grafana_given: true, grafana_secret_key: ""}

@@ -17,7 +17,7 @@ import yaml
 from freehold import artifacts
 from tests.inventory.conftest import ROOT, Inventory, run_playbook
 
-BOARDS = sorted((ROOT / "dashboards/build").glob("*.json"))
+BOARDS = sorted((ROOT / "dashboards/build").rglob("*.json"))
 GIVEN = ("grafana", "jaeger", "victorialogs", "victoriametrics-logs-datasource")
 
 

@@ -165,3 +165,14 @@ def test_names_are_refused_only_where_a_part_cannot_use_them(inventory: Inventor
     assert set(refused) == {"app1-shop.example.com", "ops_1"}
     assert "the same name in RabbitMQ" in refused["app1-shop.example.com"]
     assert "underscore" in refused["ops_1"]
+
+
+def test_the_shops_secrets_are_needed_only_with_the_shop(inventory: Inventory) -> None:
+    """An inventory of the first release keeps the shop's stores, also if it runs only services of its own."""
+    for name in specs.secrets().keys() - specs.secrets(with_sample=False):
+        del inventory.everywhere[name]
+    assert "no password for orders_owner, orders" in inventory.judge("-e", '{"services": []}')[1]
+    inventory.everywhere["sample_shop_enabled"] = False
+    assert inventory.judge() == (0, "")
+    inventory.everywhere["services"] = "{{ topology_order_services }}"
+    assert "Remove topology_order_services from `services`" in inventory.judge()[1]

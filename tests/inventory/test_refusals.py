@@ -45,7 +45,7 @@ def _check(name: str, role: str, case: dict[str, Any]) -> dict[str, Any]:
     """Return the role of a case, and the variables that differ from those of the lab."""
     variables = {**case.get("vars", {}), "ansible_facts": FACTS | case.get("facts", {})}
     if change := case.get("change"):
-        services = specs.read(ROOT / "roles/topology").defaults["topology_order_services"]
+        services = specs.read(ROOT / "roles/sample_shop").defaults["topology_order_services"]
         variables["services"] = [{**services[0], **change}, *services[1:]]
     return {"name": name, "role": role, "variables": variables}
 

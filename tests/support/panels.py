@@ -11,9 +11,10 @@ from typing import Any
 
 import yaml
 
+from freehold import paths
+
 ROOT = Path(__file__).resolve().parent.parent.parent
 BUILT = ROOT / "dashboards" / "build"
-RULES = ROOT / "roles" / "prometheus" / "files" / "rules"
 # The type of the data source of logs.
 LOGS = "victoriametrics-logs-datasource"
 # What Grafana makes of these with a scrape every 15 s, over an hour.
@@ -57,7 +58,7 @@ class Choice:
 
 def load() -> dict[str, dict[str, Any]]:
     """Return the built dashboards by name."""
-    return {path.stem: json.loads(path.read_text(encoding="utf-8")) for path in sorted(BUILT.glob("*.json"))}
+    return {path.stem: json.loads(path.read_text(encoding="utf-8")) for path in sorted(BUILT.rglob("*.json"))}
 
 
 def panels(board: Mapping[str, Any]) -> list[dict[str, Any]]:
@@ -121,6 +122,6 @@ def figures(expr: str, known: set[str]) -> set[str]:
 
 def rules() -> Iterator[dict[str, Any]]:
     """Yield every rule of every file, those that record and those that alert."""
-    for file in sorted(RULES.glob("*.yml")):
+    for file in paths.rule_files():
         for group in yaml.safe_load(file.read_text(encoding="utf-8"))["groups"]:
             yield from group["rules"]

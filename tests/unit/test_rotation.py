@@ -14,7 +14,6 @@ from freehold.errors import UserError, WrongValueError
 from freehold.progress import CommandError
 from freehold.recovery_sheet import Sheet
 from freehold.vault import Vault, changed
-from tests.support import plugins
 
 ROOT = paths.HOME
 NAME = "production"
@@ -26,7 +25,8 @@ def test_each_secret_is_replaced_or_has_a_reason_to_stay() -> None:
 
 
 def test_the_command_and_the_roles_keep_further_keys_in_the_same_secrets() -> None:
-    assert plugins.load("filter/rotation").OTHER_KEYS == rotation.OTHERS
+    others = specs.read(paths.ROLES / specs.SAMPLE).defaults["sample_shop_application"]["other_keys"]
+    assert {key: template.split("'")[1] for key, template in others.items()} == rotation.OTHERS
 
 
 @pytest.mark.parametrize(

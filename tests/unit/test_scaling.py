@@ -508,7 +508,7 @@ def played(tmp_path_factory: pytest.TempPathFactory) -> Played:
     folder = tmp_path_factory.mktemp("scaling")
     with phase("promtool") as current:
         promtool = prerequisites.unpack("promtool", current, checks.LOGS / "prerequisites.log")
-    order_services = yaml.safe_load((ROOT / "roles/topology/defaults/main.yml").read_text())["topology_order_services"]
+    order_services = yaml.safe_load((ROOT / "app/platform.yml").read_text())["topology_order_services"]
     always = {"name": "always", "hosts": "app", "cpus": 1.0, "replicas": 2, "scaling": {}}
     default = [{"scaling": {}, **service} for service in order_services]
     services = [*default, always, *(promise.service(NAMES[promise.says]) for promise in PROMISES)]

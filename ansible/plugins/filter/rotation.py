@@ -9,12 +9,6 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 SPARE = "_rotation"
-# Keys of the sample shop, each with the secret that has further keys to accept.
-OTHER_KEYS = {
-    "orders_field_key": "orders_field_keys_other",
-    "orders_hmac_key": "orders_hmac_key_previous",
-    "orders_oidc_client_secret": "orders_oidc_client_secret_other",
-}
 
 Rotation = Mapping[str, Any]
 
@@ -56,12 +50,12 @@ def unused_spares(users: Iterable[Mapping[str, Any]]) -> list[str]:
     return [f"{name}{SPARE}" for name in names if f"{name}{SPARE}" not in names]
 
 
-def with_other_keys(service: Mapping[str, Any], values: Iterable[object]) -> dict[str, Any]:
-    """Return a service that also gets the other keys for its keys. `values` are those of `OTHER_KEYS`, or empty."""
+def with_other_keys(service: Mapping[str, Any], others: Mapping[str, str]) -> dict[str, Any]:
+    """Return a service that also gets the other keys for its keys. `others` has their names, or empty texts."""
     names = service["secrets"]
     if not isinstance(names, list):  # refused later, with a better message
         return dict(service)
-    more = [other for (key, other), value in zip(OTHER_KEYS.items(), values, strict=True) if value and key in names]
+    more = [other for key, other in others.items() if other and key in names]
     return {**service, "secrets": [*names, *(name for name in more if name not in names)]}
 
 

@@ -1,4 +1,5 @@
 ---
+grafana_dashboard_files: []
 grafana_memory_mb: 384
 
 grafana_admin_password: ""

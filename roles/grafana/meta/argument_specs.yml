@@ -13,6 +13,11 @@ argument_specs:
       - Needs the host proxy on its hosts. Each host of the group grafana has its own users and settings. The edge sends
         a browser always to the same host.
     options:
+      grafana_dashboard_files:
+        description: Files on the controller with dashboards of your own, as JSON.
+        type: list
+        elements: path
+        default: []
       grafana_memory_mb:
         description: Memory limit in MiB.
         type: int

@@ -42,13 +42,18 @@ __grafana_files: >-
 # Grafana looks for changed files every 30 seconds.
 __grafana_dashboard_files: >-
   {%- set files = [] -%}
-  {%- for path in query('ansible.builtin.fileglob', __grafana_built ~ '/*.json') | sort -%}
+  {%- for path in query('ansible.builtin.fileglob', __grafana_built ~ '/*.json') | sort
+        + [role_path | dirname] | product(topology_application.grafana_dashboard_files | default([])) | map('path_join')
+        + grafana_dashboard_files -%}
+  {%- set name = 'own-' ~ loop.revindex ~ '.json' if path in grafana_dashboard_files else path | basename -%}
   {%- set _ = files.append({'content': lookup('ansible.builtin.file', path, rstrip=false),
-                            'dest': __grafana_dashboards ~ '/' ~ path | basename}) -%}
+                            'dest': __grafana_dashboards ~ '/' ~ name}) -%}
   {%- endfor -%}
   {{ files }}
 
 __grafana_rules:
+  - that: grafana_dashboard_files | select('abs') | select('file') | length == grafana_dashboard_files | length
+    msg: "grafana_dashboard_files must have absolute paths of files (it has {{ grafana_dashboard_files | join(', ') }})."
   - that: ansible_facts['architecture'] | default('x86_64') == 'x86_64'
     msg: >-
       {{ inventory_hostname }} is {{ ansible_facts['architecture'] | default('') }}: Grafana runs on x86_64 (amd64)

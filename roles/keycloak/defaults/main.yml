@@ -13,24 +13,18 @@ keycloak_session_seconds: 36000
 
 # Roles of the realm. New users get those in `keycloak_sign_up_roles`.
 keycloak_roles:
-  - {name: customer, description: Orders and sees their own orders}
-  - {name: operator, description: Runs the shop and sees everybody's orders}
+  - {name: customer, description: Uses the services}
+  - {name: operator, description: Operates the services and sees everybody's data}
 keycloak_sign_up_roles: [customer]
 
 # Scopes, each with the audience that it adds to access tokens.
-keycloak_client_scopes:
-  - {name: orders, audience: orders}
+keycloak_client_scopes: "{{ topology_application.keycloak_client_scopes | default([]) }}"
 
 # Clients for programs. They log in with a secret, and are customers or operators themselves.
-keycloak_machines:
-  - {name: smoke, secret: "{{ keycloak_smoke_secret }}", roles: [customer], scopes: [orders]}
+keycloak_machines: "{{ topology_application.keycloak_machines | default([]) }}"
 
 # Clients for services whose users log in with a browser (authorization code with PKCE). The service knows the secret.
-keycloak_browsers:
-  - name: orders-web
-    secret: "{{ orders_oidc_client_secret }}"
-    redirect_uris: ["{{ topology_url }}/login/callback"]
-    scopes: [orders]
+keycloak_browsers: "{{ topology_application.keycloak_browsers | default([]) }}"
 
 # Further settings of the realm, with the names of Keycloak's RealmRepresentation.
 keycloak_realm_settings: {}
@@ -38,5 +32,3 @@ keycloak_realm_settings: {}
 keycloak_admin_secret: ""
 keycloak_admin_secrets_previous: []
 keycloak_database_password: ""
-keycloak_smoke_secret: ""
-orders_oidc_client_secret: ""

@@ -51,9 +51,9 @@ argument_specs:
         elements: dict
         default:
           - name: customer
-            description: Orders and sees their own orders
+            description: Uses the services
           - name: operator
-            description: Runs the shop and sees everybody's orders
+            description: Operates the services and sees everybody's data
         options:
           name:
             description: Name of the role, as in tokens.
@@ -72,9 +72,7 @@ argument_specs:
         description: Scopes that clients can have. A scope that you remove from the list stays in Keycloak.
         type: list
         elements: dict
-        default:
-          - name: orders
-            audience: orders
+        default: "{{ topology_application.keycloak_client_scopes | default([]) }}"
         options:
           name:
             description: Name of the scope.
@@ -92,11 +90,7 @@ argument_specs:
           from the list stays in Keycloak.
         type: list
         elements: dict
-        default:
-          - name: smoke
-            secret: '{{ keycloak_smoke_secret }}'
-            roles: [customer]
-            scopes: [orders]
+        default: "{{ topology_application.keycloak_machines | default([]) }}"
         options:
           name:
             description: Its C(client_id).
@@ -123,11 +117,7 @@ argument_specs:
           remove from the list stays in Keycloak.
         type: list
         elements: dict
-        default:
-          - name: orders-web
-            secret: '{{ orders_oidc_client_secret }}'
-            redirect_uris: ['{{ topology_url }}/login/callback']
-            scopes: [orders]
+        default: "{{ topology_application.keycloak_browsers | default([]) }}"
         options:
           name:
             description: Its C(client_id).
@@ -168,16 +158,6 @@ argument_specs:
         default: []
       keycloak_database_password:
         description: Password of the database role C(keycloak).
-        type: str
-        no_log: true
-        default: ''
-      keycloak_smoke_secret:
-        description: Secret of the client C(smoke), with which C(make up) places test orders.
-        type: str
-        no_log: true
-        default: ''
-      orders_oidc_client_secret:
-        description: Secret of the client C(orders-web), with which users of the order service log in.
         type: str
         no_log: true
         default: ''

@@ -157,7 +157,7 @@ __keycloak_rules:
   - that: __keycloak_browsers | rejectattr('secret') | length == 0
     msg: >-
       keycloak_browsers: `secret` is empty for {{ __keycloak_browsers | rejectattr('secret') | map(attribute='name') |
-      join(', ') }}. In the lab `make up` generates orders_oidc_client_secret and grafana_oidc_client_secret; elsewhere
+      join(', ') }}. In the lab `make up` generates NAME_oidc_client_secret; elsewhere
       set it in inventories/NAME/group_vars/all/vault.yml.
   - that: >-
       keycloak_browsers | map(attribute='redirect_uris') | flatten | reject('match', 'https://[^/*]+/[^*]*$')

@@ -15,27 +15,16 @@ patroni_ballast_mb: 1024
 # PostgreSQL parameters for the whole cluster, in addition to this role's own.
 patroni_parameters: {}
 
-# Database roles with a login. The order service uses one for its data, and another one that owns and migrates the
-# schema.
-patroni_users:
-  - name: orders_owner
-    password: "{{ orders_owner_database_password }}"
-  - name: orders
-    password: "{{ orders_database_password }}"
-  - name: keycloak
-    password: "{{ keycloak_database_password }}"
+# Database roles with a login.
+patroni_users: >-
+  {{ topology_application.patroni_users | default([])
+     + [{'name': 'keycloak', 'password': keycloak_database_password}] }}
 
 # Databases. `users` may only read and write the tables that the owner creates.
-patroni_databases:
-  - name: orders
-    owner: orders_owner
-    users: [orders]
-  - name: keycloak
-    owner: keycloak
+patroni_databases: >-
+  {{ topology_application.patroni_databases | default([]) + [{'name': 'keycloak', 'owner': 'keycloak'}] }}
 
 patroni_replication_password: ""
 patroni_rewind_password: ""
 patroni_etcd_password: ""
-orders_database_password: ""
-orders_owner_database_password: ""
 keycloak_database_password: ""

@@ -65,13 +65,9 @@ argument_specs:
         description: Database roles with a login.
         type: list
         elements: dict
-        default:
-          - name: orders_owner
-            password: "{{ orders_owner_database_password }}"
-          - name: orders
-            password: "{{ orders_database_password }}"
-          - name: keycloak
-            password: "{{ keycloak_database_password }}"
+        default: >-
+          {{ topology_application.patroni_users | default([])
+             + [{'name': 'keycloak', 'password': keycloak_database_password}] }}
         options:
           name:
             description: Name of the role.
@@ -86,12 +82,8 @@ argument_specs:
         description: Databases to create. A database that is removed from the list is not deleted.
         type: list
         elements: dict
-        default:
-          - name: orders
-            owner: orders_owner
-            users: [orders]
-          - name: keycloak
-            owner: keycloak
+        default: >-
+          {{ topology_application.patroni_databases | default([]) + [{'name': 'keycloak', 'owner': 'keycloak'}] }}
         options:
           name:
             description: Name of the database.
@@ -123,16 +115,6 @@ argument_specs:
         no_log: true
       keycloak_database_password:
         description: Password of Keycloak's role.
-        type: str
-        default: ""
-        no_log: true
-      orders_database_password:
-        description: Password of the order service's role.
-        type: str
-        default: ""
-        no_log: true
-      orders_owner_database_password:
-        description: Password of the role that owns and migrates the order service's schema.
         type: str
         default: ""
         no_log: true

@@ -1,6 +1,10 @@
 ---
+prometheus_rule_files: []
 prometheus_scrape_interval: 15s
 prometheus_retention_time: 31d
 prometheus_retention_size: 6GB
 prometheus_grafana_url: "{{ topology_url ~ '/grafana' if topology_grafana_hosts else '' }}"
-prometheus_probes: "{{ [topology_url ~ '/'] if topology_url | urlsplit('hostname') else [] }}"
+prometheus_probes: >-
+  {{ [topology_url ~ '/'] if topology_url | urlsplit('hostname')
+     and '/' in topology_services | map(attribute='routes') | flatten | map(attribute='path', default='')
+     else [] }}

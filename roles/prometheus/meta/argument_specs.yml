@@ -8,6 +8,11 @@ argument_specs:
       - Listens with mTLS at the host's address. Only the certificates of Prometheus servers, Grafana and autoscalers
         are accepted.
     options:
+      prometheus_rule_files:
+        description: Files on the controller with alerts and recording rules of your own.
+        type: list
+        elements: path
+        default: []
       prometheus_scrape_interval:
         description: >-
           Time between two scrapes of a target, as a Prometheus duration. Rules are evaluated at the same interval.
@@ -18,7 +23,10 @@ argument_specs:
           URLs that each of these hosts requests as a user would. They must answer with a success status within 5 s.
         type: list
         elements: str
-        default: "{{ [topology_url ~ '/'] if topology_url | urlsplit('hostname') else [] }}"
+        default: >-
+          {{ [topology_url ~ '/'] if topology_url | urlsplit('hostname')
+             and '/' in topology_services | map(attribute='routes') | flatten | map(attribute='path', default='')
+             else [] }}
       prometheus_grafana_url:
         description: >-
           Base URL of the dashboards to which alerts link. If it is empty, alerts only have the dashboard's path.

@@ -204,7 +204,9 @@ __prometheus_service_targets: >-
   {%- endfor -%}
   {{ targets }}
 
-__prometheus_rule_files: [hosts, backups, data, edge, elasticity, orders, services, slo, stores, vip, watch]
+__prometheus_rule_files: [hosts, backups, data, edge, elasticity, services, stores, vip, watch]
+__prometheus_more_rules: >-
+  {{ [role_path | dirname] | product(topology_application.prometheus_rule_files | default([])) | map('path_join') }}
 __prometheus_files: >-
   {{ __prometheus_rule_entries
      + [{'src': 'scaling.yml.j2', 'dest': __prometheus_dir ~ '/rules/scaling.yml',
@@ -222,6 +224,11 @@ __prometheus_rule_entries: >-
   {%- set _ = files.append({'copy': 'rules/' ~ name ~ '.yml', 'dest': __prometheus_dir ~ '/rules/' ~ name ~ '.yml',
                             'validate': 'promtool check rules %s'}) -%}
   {%- endfor -%}
+  {%- for path in __prometheus_more_rules + prometheus_rule_files -%}
+  {%- set name = path | basename if path in __prometheus_more_rules else 'own-' ~ loop.revindex ~ '.yml' -%}
+  {%- set _ = files.append({'copy': path, 'dest': __prometheus_dir ~ '/rules/' ~ name,
+                            'validate': 'promtool check rules %s'}) -%}
+  {%- endfor -%}
   {{ files }}
 # Changes of the command line need a restart. Prometheus reloads the targets and its TLS settings by itself.
 __prometheus_restarted: [/etc/default/prometheus]
@@ -231,6 +238,8 @@ __prometheus_read_anyway: >-
   {{ [__prometheus_targets_file, __prometheus_web_file] + __prometheus_blackbox_restarted }}
 
 __prometheus_rules:
+  - that: prometheus_rule_files | select('abs') | select('file') | length == prometheus_rule_files | length
+    msg: "prometheus_rule_files must have absolute paths of files (it has {{ prometheus_rule_files | join(', ') }})."
   - that: >-
       prometheus_scrape_interval is match(__prometheus_duration)
       and prometheus_retention_time is match(__prometheus_duration)

@@ -33,19 +33,12 @@ argument_specs:
         description: Virtual hosts, one for each service that uses queues.
         type: list
         elements: str
-        default: [orders]
+        default: "{{ topology_application.rabbitmq_vhosts | default([]) }}"
       rabbitmq_users:
         description: Users of the services, each with only the permissions that it needs.
         type: list
         elements: dict
-        default:
-          - name: orders
-            password: "{{ orders_rabbitmq_password }}"
-            permissions:
-              - vhost: orders
-                configure: "^$"
-                write: "^(amq\\.default|dead-letters|events)$"
-                read: "^(intake-([0-9]+|dead)|events|webhook-due)$"
+        default: "{{ topology_application.rabbitmq_users | default([]) }}"
         options:
           name:
             description: Name of the user.
@@ -83,9 +76,7 @@ argument_specs:
         description: Durable exchanges.
         type: list
         elements: dict
-        default:
-          - {vhost: orders, name: dead-letters, type: fanout}
-          - {vhost: orders, name: events, type: topic}
+        default: "{{ topology_application.rabbitmq_exchanges | default([]) }}"
         options:
           vhost:
             description: Virtual host.
@@ -104,18 +95,7 @@ argument_specs:
         description: Queues, with a member on every host.
         type: list
         elements: dict
-        default:
-          - {vhost: orders, name: intake-1, leader: 1}
-          - {vhost: orders, name: intake-2, leader: 2}
-          - {vhost: orders, name: intake-3, leader: 3}
-          - {vhost: orders, name: intake-dead, leader: 4}
-          - {vhost: orders, name: events, leader: 5, type: stream}
-          - {vhost: orders, name: webhook-due, leader: 4}
-          - {vhost: orders, name: webhook-retry-1, leader: 3}
-          - {vhost: orders, name: webhook-retry-2, leader: 4}
-          - {vhost: orders, name: webhook-retry-3, leader: 5}
-          - {vhost: orders, name: webhook-retry-4, leader: 3}
-          - {vhost: orders, name: webhook-retry-5, leader: 4}
+        default: "{{ topology_application.rabbitmq_queues | default([]) }}"
         options:
           vhost:
             description: Virtual host.
@@ -142,9 +122,7 @@ argument_specs:
         description: Bindings of queues to exchanges.
         type: list
         elements: dict
-        default:
-          - {vhost: orders, source: dead-letters, destination: intake-dead, routing_key: ""}
-          - {vhost: orders, source: events, destination: events, routing_key: "#"}
+        default: "{{ topology_application.rabbitmq_bindings | default([]) }}"
         options:
           vhost:
             description: Virtual host.
@@ -166,63 +144,7 @@ argument_specs:
         description: Policies of queues. Unlike the arguments of a queue, they can be changed later.
         type: list
         elements: dict
-        default:
-          - vhost: orders
-            name: intake
-            pattern: ^intake-[0-9]+$
-            definition:
-              delivery-limit: -1
-              dead-letter-exchange: dead-letters
-              dead-letter-strategy: at-least-once
-              overflow: reject-publish
-          - vhost: orders
-            name: intake-dead
-            pattern: ^intake-dead$
-            definition:
-              delivery-limit: -1
-          - vhost: orders
-            name: events
-            pattern: ^events$
-            apply-to: streams
-            definition:
-              max-age: 7D
-              max-length-bytes: 536870912
-              stream-max-segment-size-bytes: 33554432
-          - vhost: orders
-            name: webhook-retry-1
-            pattern: ^webhook-retry-1$
-            definition:
-              message-ttl: 5000
-              dead-letter-exchange: ""
-              dead-letter-routing-key: webhook-due
-          - vhost: orders
-            name: webhook-retry-2
-            pattern: ^webhook-retry-2$
-            definition:
-              message-ttl: 60000
-              dead-letter-exchange: ""
-              dead-letter-routing-key: webhook-due
-          - vhost: orders
-            name: webhook-retry-3
-            pattern: ^webhook-retry-3$
-            definition:
-              message-ttl: 600000
-              dead-letter-exchange: ""
-              dead-letter-routing-key: webhook-due
-          - vhost: orders
-            name: webhook-retry-4
-            pattern: ^webhook-retry-4$
-            definition:
-              message-ttl: 3600000
-              dead-letter-exchange: ""
-              dead-letter-routing-key: webhook-due
-          - vhost: orders
-            name: webhook-retry-5
-            pattern: ^webhook-retry-5$
-            definition:
-              message-ttl: 21600000
-              dead-letter-exchange: ""
-              dead-letter-routing-key: webhook-due
+        default: "{{ topology_application.rabbitmq_policies | default([]) }}"
         options:
           vhost:
             description: Virtual host.
@@ -257,11 +179,6 @@ argument_specs:
         no_log: true
       rabbitmq_erlang_cookie:
         description: Secret with which the brokers authenticate to each other.
-        type: str
-        default: ""
-        no_log: true
-      orders_rabbitmq_password:
-        description: Password of the order service's user.
         type: str
         default: ""
         no_log: true

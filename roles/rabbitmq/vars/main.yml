@@ -204,7 +204,7 @@ __rabbitmq_rules:
   - that: rabbitmq_users | rejectattr('password') | length == 0
     msg: >-
       rabbitmq_users: no password for {{ rabbitmq_users | rejectattr('password') | map(attribute='name')
-      | join(', ') }}. In the lab `make up` generates orders_rabbitmq_password; elsewhere set it in
+      | join(', ') }}. In the lab `make up` generates NAME_rabbitmq_password; elsewhere set it in
       inventories/NAME/group_vars/all/vault.yml.
   - that: __rabbitmq_user_names | unique | length == __rabbitmq_user_names | length
     msg: >-

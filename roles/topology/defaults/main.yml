@@ -223,8 +223,8 @@ topology_log_search_hosts: >-
   {{ topology_loki_hosts if query('ansible.builtin.fileglob', topology_state_dir ~ '/artifacts/oauth2-proxy-*')
   and oauth2_proxy_client_secret | default('') and oauth2_proxy_cookie_secret | default('') else [] }}
 
-# Buckets with the S3 API (docs/how-to/buckets.md). The default is a public one, for the sample shop's pictures.
-topology_buckets: [{name: pictures, public: true, quota_mb: 1024}]
+# Buckets with the S3 API (docs/how-to/buckets.md).
+topology_buckets: "{{ topology_application.topology_buckets | default([]) }}"
 
 # The same, and the buckets that services need.
 topology_all_buckets: "{{ topology_buckets + topology_needs.buckets }}"
@@ -282,9 +282,10 @@ topology_rotation: {}
 # ansible/deploy.yml records later images in etcd.
 topology_service_images: {}
 
-# The services that the platform runs (docs/reference/services.md). The default is the sample shop. To add a service of
-# your own: "{{ topology_order_services + [{name: ...}] }}".
-services: "{{ topology_order_services }}"
+# What the application that comes with Freehold adds to the lists of the roles (app/platform.yml).
+topology_application: "{{ sample_shop_application if sample_shop_enabled | bool else {} }}"
+# The services that the platform runs (docs/reference/services.md).
+services: "{{ topology_application.services | default([]) }}"
 # Further entries, by project. `freehold deploy` writes them from Compose files.
 topology_compose_services: {}
 # All these services with all keys, for roles to read.
@@ -296,8 +297,7 @@ topology_services: >-
      | freehold.platform.numbered(topology_state_dir))
      | map('combine') | map('freehold.platform.settings_as_written')
      | map('freehold.platform.with_defaults') | map('freehold.platform.with_needs')
-     | map('freehold.platform.with_other_keys', [orders_field_keys_other | default(''),
-           orders_hmac_key_previous | default(''), orders_oidc_client_secret_other | default('')]) }}
+     | map('freehold.platform.with_other_keys', topology_application.other_keys | default({})) }}
 # Servers outside the platform that services use, by a name of your choice (docs/reference/external.md).
 external: {}
 # The databases, queues, buckets and clients that `needs` ask for, without passwords.
@@ -310,87 +310,6 @@ topology_own_valkeys: "{{ topology_needs | freehold.platform.own_valkeys(topolog
 topology_valkey_hosts: >-
   {{ groups['valkey'] | default([]) | difference(groups['shard'] | default([])) | sort
      or groups['valkey'] | default([]) | difference(groups['fleet_added'] | default([])) | sort }}
-# Minimum number of replicas of each part of the sample shop, from 2 to 4: one on each app host.
-topology_orders_replicas: >-
-  {{ ([2, groups['app'] | default([]) | difference(groups['fleet_added'] | default([])) | length, 4]
-      | sort)[1] }}
-topology_order_services:
-  - name: orders-api
-    number: 1
-    image: "{{ topology_service_images.orders | default('') }}"
-    archive: "{{ topology_orders_archive }}"
-    kind: web
-    hosts: app
-    replicas: 1
-    port: 8000
-    health: /readyz
-    metrics: /metrics
-    drain_seconds: 10
-    memory_mb: 256
-    cpus: 1.0
-    settings: >-
-      {{ topology_orders_settings | combine(topology_orders_identity, {'ORDERS_BUNDLE_MILLISECONDS': '10'}) }}
-    secrets:
-      - orders_database_password
-      - orders_rabbitmq_password
-      - orders_valkey_password
-      - orders_hmac_key
-      - orders_field_key
-      - orders_oidc_client_secret
-    egress: [identity, names, postgres, rabbitmq, traces, valkey]
-    pre_deploy: [orders, migrate]
-    pre_deploy_secrets: [orders_owner_database_password]
-    routes:
-      - {path: /v1/orders, exact: true, method: POST, timeout_ms: 300, retries: 29, retry_posts: true}
-      - {path: /v1/orders/, exact: true, method: POST, timeout_ms: 300, retries: 29, retry_posts: true}
-      - {path: /v1/events, timeout_ms: 0}
-      - {path: /v1/orders/, end: /events, method: GET, timeout_ms: 0}
-      - {path: /v1/orders/, end: /events/, method: GET, timeout_ms: 0}
-      # A busy host may accept no connection in time.
-      - {path: /v1/, timeout_ms: 2000, retries: 3}
-      # Pages for browsers. A login code works only once, so its route has one long attempt, which waits for Keycloak.
-      - {path: /, exact: true, timeout_ms: 2000, retries: 3}
-      - {path: /static/, timeout_ms: 2000, retries: 3}
-      - {path: /docs, timeout_ms: 2000, retries: 3}
-      - {path: /login, timeout_ms: 2000, retries: 3}
-      - {path: /login/callback, timeout_ms: 8000, retries: 0}
-      - {path: /logout, timeout_ms: 3000}
-    # Python works on one request at a time. Above 70 % of a core, requests begin to queue.
-    scaling:
-      min: "{{ topology_orders_replicas }}"
-      max: 6
-      metrics: [{name: cpu, target: 0.7}]
-      up: {window_seconds: 30}
-  - name: orders-worker
-    number: 2
-    image: "{{ topology_service_images.orders | default('') }}"
-    archive: "{{ topology_orders_archive }}"
-    kind: worker
-    hosts: app
-    replicas: 1
-    port: 8001
-    health: /readyz
-    metrics: /metrics
-    drain_seconds: 15
-    memory_mb: 256
-    cpus: 1.0
-    settings: "{{ topology_orders_settings }}"
-    secrets:
-      - orders_database_password
-      - orders_rabbitmq_password
-      - orders_valkey_password
-      - orders_hmac_key
-      - orders_field_key
-    egress: [internet, names, postgres, rabbitmq, traces, valkey]
-    command: [orders, worker]
-    routes: []
-    # One worker settles thousands of orders a second. If orders wait for something other than its CPU, more workers do
-    # not help.
-    scaling:
-      min: "{{ topology_orders_replicas }}"
-      max: 4
-      metrics: [{name: cpu, target: 0.7}]
-      up: {window_seconds: 30}
 
 # Policies for app hosts and for read replicas of PostgreSQL, whose number then follows the load (docs/how-to/scale.md).
 # The keys are those of `scaling` of a service. If empty, the number changes only with ansible/scale.yml.
@@ -400,49 +319,3 @@ topology_replica_scaling: {}
 topology_host_policies: >-
   {{ topology_host_scaling | freehold.platform.host_policies(topology_services, groups, 'app')
      + topology_replica_scaling | freehold.platform.host_policies(topology_services, groups, 'postgres') }}
-
-# Archive of the image that was just built. Empty, if the registries get it from elsewhere.
-topology_orders_archive: "{{ query('ansible.builtin.fileglob', topology_state_dir ~ '/artifacts/orders.tar') | join }}"
-
-# Environment variables of the order service. {gateway} becomes the gateway of the service's own network.
-topology_orders_settings:
-  ORDERS_DATABASE_URL: >-
-    {{ topology_orders_database_url | replace('PORT', topology_ports.postgres_read_write | string) }}
-  ORDERS_DATABASE_RO_URL: >-
-    {{ topology_orders_database_url | replace('PORT', topology_ports.postgres_read_only | string) }}
-  ORDERS_RABBITMQ_NODES: "{{ topology_orders_rabbitmq_nodes | join(',') }}"
-  ORDERS_RABBITMQ_VHOST: orders
-  ORDERS_RABBITMQ_USER: >-
-    {{ 'orders' | freehold.platform.login_name(orders_rabbitmq_password | default(''), topology_rotation) }}
-  ORDERS_VALKEY_CACHE_NODES: >-
-    {{ topology_orders_valkey_nodes | map('regex_replace', '$', ':7100') | join(',') }}
-  ORDERS_VALKEY_USER: orders
-  ORDERS_CA_FILE: /run/secrets/ca.crt
-  ORDERS_WEBHOOK_PORTS: "{{ topology_endpoints.internet.ports | join(',') }}"
-  ORDERS_TRACES_ENDPOINT: >-
-    {{ 'http://{gateway}:' ~ topology_ports.traces_out ~ '/v1/traces' if topology_jaeger_hosts else '' }}
-  ORDERS_TRACES_RATIO: "{{ topology_traces_ratio | string }}"
-# Issuer of the tokens that it accepts, address of their public keys, and settings for login with a browser.
-topology_orders_identity:
-  ORDERS_OIDC_ISSUER: "{{ topology_issuer }}"
-  ORDERS_OIDC_JWKS_URL: >-
-    http://{gateway}:{{ topology_ports.identity }}{{
-    topology_issuer | urlsplit('path') }}/protocol/openid-connect/certs
-  ORDERS_OIDC_TOKEN_URL: >-
-    http://{gateway}:{{ topology_ports.identity }}{{
-    topology_issuer | urlsplit('path') }}/protocol/openid-connect/token
-  ORDERS_PUBLIC_URL: "{{ topology_url }}"
-  ORDERS_VALKEY_SESSION_NODES: >-
-    {{ topology_orders_valkey_nodes | map('regex_replace', '$', ':7000') | join(',') }}
-topology_orders_database_url: >-
-  postgresql://{{ 'orders' | freehold.platform.login_name(orders_database_password | default(''),
-  topology_rotation) }}@postgres.{{
-  topology_domain }}:PORT/orders?hostaddr={gateway}&sslmode=verify-full&sslrootcert=/run/secrets/ca.crt
-topology_orders_rabbitmq_nodes: >-
-  {{ groups['rabbitmq'] | default([]) | sort | map('extract', topology_addresses)
-  | map('regex_replace', '$', ':' ~ topology_ports.amqps) }}
-# Valkey hosts to which clients connect first, and which name the others. Hosts that scaling added are left out, because
-# it may remove them again.
-topology_orders_valkey_nodes: >-
-  {{ groups['valkey'] | default([]) | difference(groups['fleet_added'] | default([])) | sort
-  | map('extract', topology_addresses) }}

@@ -8,4 +8,5 @@ galaxy_info:
   platforms:
     - name: Debian
       versions: [trixie]
-dependencies: []
+dependencies:
+  - role: sample_shop

@@ -559,10 +559,10 @@ argument_specs:
              if query('ansible.builtin.fileglob', topology_state_dir ~ '/artifacts/jaeger-*') else [] }}
       topology_buckets:
         description: >-
-          Buckets with the S3 API (docs/how-to/buckets.md). The default is a public one, for the sample shop's pictures.
+          Buckets with the S3 API (docs/how-to/buckets.md).
         type: list
         elements: dict
-        default: [{name: pictures, public: true, quota_mb: 1024}]
+        default: "{{ topology_application.topology_buckets | default([]) }}"
         options:
           name:
             description: Name of the bucket.
@@ -727,82 +727,10 @@ argument_specs:
           just built.
         type: dict
         default: {}
-      topology_order_services:
-        description: The entries of C(services) for the sample shop, which are the default.
-        type: list
-        elements: dict
-        default:
-          - name: orders-api
-            number: 1
-            image: "{{ topology_service_images.orders | default('') }}"
-            archive: "{{ topology_orders_archive }}"
-            kind: web
-            hosts: app
-            replicas: 1
-            port: 8000
-            health: /readyz
-            metrics: /metrics
-            drain_seconds: 10
-            memory_mb: 256
-            cpus: 1.0
-            settings: >-
-              {{ topology_orders_settings | combine(topology_orders_identity, {'ORDERS_BUNDLE_MILLISECONDS': '10'}) }}
-            secrets:
-              - orders_database_password
-              - orders_rabbitmq_password
-              - orders_valkey_password
-              - orders_hmac_key
-              - orders_field_key
-              - orders_oidc_client_secret
-            egress: [identity, names, postgres, rabbitmq, traces, valkey]
-            pre_deploy: [orders, migrate]
-            pre_deploy_secrets: [orders_owner_database_password]
-            routes:
-              - {path: /v1/orders, exact: true, method: POST, timeout_ms: 300, retries: 29, retry_posts: true}
-              - {path: /v1/orders/, exact: true, method: POST, timeout_ms: 300, retries: 29, retry_posts: true}
-              - {path: /v1/events, timeout_ms: 0}
-              - {path: /v1/orders/, end: /events, method: GET, timeout_ms: 0}
-              - {path: /v1/orders/, end: /events/, method: GET, timeout_ms: 0}
-              - {path: /v1/, timeout_ms: 2000, retries: 3}
-              - {path: /, exact: true, timeout_ms: 2000, retries: 3}
-              - {path: /static/, timeout_ms: 2000, retries: 3}
-              - {path: /docs, timeout_ms: 2000, retries: 3}
-              - {path: /login, timeout_ms: 2000, retries: 3}
-              - {path: /login/callback, timeout_ms: 8000, retries: 0}
-              - {path: /logout, timeout_ms: 3000}
-            scaling:
-              min: "{{ topology_orders_replicas }}"
-              max: 6
-              metrics: [{name: cpu, target: 0.7}]
-              up: {window_seconds: 30}
-          - name: orders-worker
-            number: 2
-            image: "{{ topology_service_images.orders | default('') }}"
-            archive: "{{ topology_orders_archive }}"
-            kind: worker
-            hosts: app
-            replicas: 1
-            port: 8001
-            health: /readyz
-            metrics: /metrics
-            drain_seconds: 15
-            memory_mb: 256
-            cpus: 1.0
-            settings: "{{ topology_orders_settings }}"
-            secrets:
-              - orders_database_password
-              - orders_rabbitmq_password
-              - orders_valkey_password
-              - orders_hmac_key
-              - orders_field_key
-            egress: [internet, names, postgres, rabbitmq, traces, valkey]
-            command: [orders, worker]
-            routes: []
-            scaling:
-              min: "{{ topology_orders_replicas }}"
-              max: 4
-              metrics: [{name: cpu, target: 0.7}]
-              up: {window_seconds: 30}
+      topology_application:
+        description: What the application that comes with Freehold adds to the lists of the roles, for roles to read.
+        type: dict
+        default: "{{ sample_shop_application if sample_shop_enabled | bool else {} }}"
       topology_compose_services:
         description: >-
           Further entries like those of C(services), by project. C(freehold deploy) writes them from Compose files.
@@ -820,8 +748,7 @@ argument_specs:
              | freehold.platform.numbered(topology_state_dir))
              | map('combine') | map('freehold.platform.settings_as_written')
              | map('freehold.platform.with_defaults') | map('freehold.platform.with_needs')
-             | map('freehold.platform.with_other_keys', [orders_field_keys_other | default(''),
-                   orders_hmac_key_previous | default(''), orders_oidc_client_secret_other | default('')]) }}
+             | map('freehold.platform.with_other_keys', topology_application.other_keys | default({})) }}
       external:
         description: >-
           Servers outside the platform that services use, such as a mail relay, RDS or S3, by a name of your choice
@@ -848,14 +775,6 @@ argument_specs:
         default: >-
           {{ groups['valkey'] | default([]) | difference(groups['shard'] | default([])) | sort
              or groups['valkey'] | default([]) | difference(groups['fleet_added'] | default([])) | sort }}
-      topology_orders_replicas:
-        description: >-
-          Minimum number of replicas of each part of the sample shop. The default is one on each app host, from 2 to 4
-          in total.
-        type: int
-        default: >-
-          {{ ([2, groups['app'] | default([]) | difference(groups['fleet_added'] | default([])) | length, 4]
-              | sort)[1] }}
       topology_host_scaling:
         description: >-
           Policy for the number of app hosts, which then follows the load. C(make autoscale) adds and removes the hosts.
@@ -964,17 +883,11 @@ argument_specs:
         default: >-
           {{ topology_host_scaling | freehold.platform.host_policies(topology_services, groups, 'app')
              + topology_replica_scaling | freehold.platform.host_policies(topology_services, groups, 'postgres') }}
-      topology_orders_archive:
-        description: >-
-          OCI archive with the first image of the order service, on the controller. Empty, if the registries get it from
-          elsewhere.
-        type: str
-        default: "{{ query('ansible.builtin.fileglob', topology_state_dir ~ '/artifacts/orders.tar') | join }}"
       services:
         description: The services that the platform runs. docs/reference/services.md explains them with examples.
         type: list
         elements: dict
-        default: '{{ topology_order_services }}'
+        default: "{{ topology_application.services | default([]) }}"
         options:
           name:
             description: Name of the service, also in its systemd units and its records.
@@ -1323,60 +1236,3 @@ argument_specs:
                 description: How fast replicas are removed.
                 type: dict
                 options: *behaviour
-      topology_orders_settings:
-        description: >-
-          Environment variables of the order service. {gateway} becomes the address of the host proxy in the service's
-          network.
-        type: dict
-        default:
-          ORDERS_DATABASE_URL: >-
-            {{ topology_orders_database_url | replace('PORT', topology_ports.postgres_read_write | string) }}
-          ORDERS_DATABASE_RO_URL: >-
-            {{ topology_orders_database_url | replace('PORT', topology_ports.postgres_read_only | string) }}
-          ORDERS_RABBITMQ_NODES: "{{ topology_orders_rabbitmq_nodes | join(',') }}"
-          ORDERS_RABBITMQ_VHOST: orders
-          ORDERS_RABBITMQ_USER: >-
-            {{ 'orders' | freehold.platform.login_name(orders_rabbitmq_password | default(''), topology_rotation) }}
-          ORDERS_VALKEY_CACHE_NODES: >-
-            {{ topology_orders_valkey_nodes | map('regex_replace', '$', ':7100') | join(',') }}
-          ORDERS_VALKEY_USER: orders
-          ORDERS_CA_FILE: /run/secrets/ca.crt
-          ORDERS_WEBHOOK_PORTS: "{{ topology_endpoints.internet.ports | join(',') }}"
-          ORDERS_TRACES_ENDPOINT: >-
-            {{ 'http://{gateway}:' ~ topology_ports.traces_out ~ '/v1/traces' if topology_jaeger_hosts else '' }}
-          ORDERS_TRACES_RATIO: "{{ topology_traces_ratio | string }}"
-      topology_orders_identity:
-        description: Environment variables of the order service for access tokens and login.
-        type: dict
-        default:
-          ORDERS_OIDC_ISSUER: "{{ topology_issuer }}"
-          ORDERS_OIDC_JWKS_URL: >-
-            http://{gateway}:{{ topology_ports.identity }}{{
-            topology_issuer | urlsplit('path') }}/protocol/openid-connect/certs
-          ORDERS_OIDC_TOKEN_URL: >-
-            http://{gateway}:{{ topology_ports.identity }}{{
-            topology_issuer | urlsplit('path') }}/protocol/openid-connect/token
-          ORDERS_PUBLIC_URL: "{{ topology_url }}"
-          ORDERS_VALKEY_SESSION_NODES: >-
-            {{ topology_orders_valkey_nodes | map('regex_replace', '$', ':7000') | join(',') }}
-      topology_orders_database_url:
-        description: PostgreSQL URL of the order service. PORT becomes the port for writing or for reading.
-        type: str
-        default: >-
-          postgresql://{{ 'orders' | freehold.platform.login_name(orders_database_password | default(''),
-          topology_rotation) }}@postgres.{{
-          topology_domain }}:PORT/orders?hostaddr={gateway}&sslmode=verify-full&sslrootcert=/run/secrets/ca.crt
-      topology_orders_rabbitmq_nodes:
-        description: RabbitMQ brokers of the order service, each as ADDRESS:PORT.
-        type: list
-        elements: str
-        default: >-
-          {{ groups['rabbitmq'] | default([]) | sort | map('extract', topology_addresses)
-          | map('regex_replace', '$', ':' ~ topology_ports.amqps) }}
-      topology_orders_valkey_nodes:
-        description: Addresses of the Valkey hosts to which the order service connects first. They name the others.
-        type: list
-        elements: str
-        default: >-
-          {{ groups['valkey'] | default([]) | difference(groups['fleet_added'] | default([])) | sort
-          | map('extract', topology_addresses) }}

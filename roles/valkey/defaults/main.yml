@@ -4,14 +4,10 @@ valkey_sessions_memory_mb: "{{ __valkey_instance_mb }}"
 valkey_cache_memory_mb: "{{ __valkey_instance_mb }}"
 valkey_node_timeout_ms: 2000
 valkey_form_seconds: 60
-valkey_users:
-  - name: orders
-    key_patterns: ["orders:*"]
-    password: "{{ orders_valkey_password }}"
+valkey_users: "{{ topology_application.valkey_users | default([]) }}"
 
 # Secrets have no default that works.
 valkey_admin_password: ""
 valkey_node_password: ""
 valkey_monitor_password: ""
-orders_valkey_password: ""
 needs_secret: ""

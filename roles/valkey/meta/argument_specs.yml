@@ -32,10 +32,7 @@ argument_specs:
           run administrative commands or list all keys.
         type: list
         elements: dict
-        default:
-          - name: orders
-            key_patterns: ["orders:*"]
-            password: "{{ orders_valkey_password }}"
+        default: "{{ topology_application.valkey_users | default([]) }}"
         options:
           name:
             description: Name of the user.
@@ -63,11 +60,6 @@ argument_specs:
         no_log: true
       valkey_monitor_password:
         description: Password of the user `monitor`, with which the exporter can read metrics and nothing else.
-        type: str
-        default: ""
-        no_log: true
-      orders_valkey_password:
-        description: Password of the order service's user.
         type: str
         default: ""
         no_log: true

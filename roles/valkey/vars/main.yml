@@ -247,18 +247,18 @@ __valkey_rules:
   - that: valkey_users | rejectattr('password') | length == 0
     msg: >-
       valkey_users: no password for {{ valkey_users | rejectattr('password') | map(attribute='name') | join(', ') }}. In
-      the lab `make up` generates orders_valkey_password; elsewhere set it in inventories/NAME/group_vars/all/vault.yml.
+      the lab `make up` generates NAME_valkey_password; elsewhere set it in inventories/NAME/group_vars/all/vault.yml.
   - that: __valkey_user_names | unique | length == __valkey_user_names | length
     msg: >-
       valkey_users: names must be unique, and default, admin, node and monitor are reserved (the names are
       {{ valkey_users | map(attribute='name') | join(', ') }}).
   - that: valkey_users | map(attribute='key_patterns') | flatten | select('equalto', '*') | length == 0
     msg: >-
-      valkey_users: the pattern * gives a user access to every key. Use a prefix for each service, such as orders:*.
+      valkey_users: the pattern * gives a user access to every key. Use a prefix for each service, such as shop:*.
   - that: valkey_users | rejectattr('key_patterns') | length == 0
     msg: >-
       valkey_users: {{ valkey_users | rejectattr('key_patterns') | map(attribute='name') | join(', ') }} has no
-      key_patterns. Add a pattern such as orders:*.
+      key_patterns. Add a pattern such as shop:*.
   - that: __valkey_clashes | length == 0
     msg: "services: {{ __valkey_clashes | join('. ') }}. Set another `name` in the need."
   - that: not __valkey_own or __valkey_wanted_mb | int + __valkey_own_mb | int <= __valkey_host_memory_mb | int // 2

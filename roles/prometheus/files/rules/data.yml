@@ -44,7 +44,7 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "PostgreSQL has no primary (value: {{ $value }}). Orders are accepted and wait in their queues."
+          summary: "PostgreSQL has no primary (value: {{ $value }}). Services cannot write."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-postgresql"
           runbook: docs/runbooks/PostgresNoPrimary.md
       - alert: PostgresNoSynchronousStandby
@@ -54,7 +54,7 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "The PostgreSQL primary has {{ $value }} synchronous standbys. New orders are on one disk only."
+          summary: "The PostgreSQL primary has {{ $value }} synchronous standbys. New data is on one disk only."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-postgresql"
           runbook: docs/runbooks/PostgresNoSynchronousStandby.md
       # Counts only hosts that are up. HostDown reports the others.
@@ -87,22 +87,6 @@ groups:
           summary: "{{ $labels.instance }} is {{ $value | humanize1024 }}B behind the PostgreSQL primary."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-postgresql?var-host={{ $labels.instance }}"
           runbook: docs/runbooks/PostgresReplicationLag.md
-      - alert: RabbitmqQueueWithoutConsumer
-        expr: queue:consumers:max{queue=~"intake-[0-9]+"} == 0
-        for: 1m
-        labels: {severity: critical}
-        annotations:
-          summary: "The queue {{ $labels.queue }} has {{ $value }} consumers, so its orders wait."
-          dashboard: "{{ $externalLabels.grafana }}/d/freehold-rabbitmq"
-          runbook: docs/runbooks/RabbitmqQueueWithoutConsumer.md
-      - alert: RabbitmqQueueLong
-        expr: queue:messages:max{queue=~"intake-[0-9]+"} > 10000
-        for: 1m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $value }} orders wait in the queue {{ $labels.queue }}."
-          dashboard: "{{ $externalLabels.grafana }}/d/freehold-rabbitmq"
-          runbook: docs/runbooks/RabbitmqQueueLong.md
       - alert: RabbitmqDeadLetters
         expr: queue:messages:max{queue=~".*-dead"} > 0
         labels: {severity: warning}

@@ -1,6 +1,6 @@
 ---
 # Metrics of services for the dashboards, calculated once here and not in each panel. A backend at the edge is named by
-# service, timeout and retries (orders-api_2000_1), a backend of a host proxy by service alone (service-orders-api).
+# service, timeout and retries (shop_2000_1), a backend of a host proxy by service alone (service-shop).
 groups:
   - name: services
     rules:

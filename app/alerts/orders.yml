@@ -42,3 +42,19 @@ groups:
           summary: "{{ $labels.instance }}: a webhook has been due for {{ $value | humanizeDuration }}."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-orders"
           runbook: docs/runbooks/OrdersWebhooksLate.md
+      - alert: RabbitmqQueueWithoutConsumer
+        expr: queue:consumers:max{queue=~"intake-[0-9]+"} == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The queue {{ $labels.queue }} has {{ $value }} consumers, so its messages wait."
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-rabbitmq"
+          runbook: docs/runbooks/RabbitmqQueueWithoutConsumer.md
+      - alert: RabbitmqQueueLong
+        expr: queue:messages:max{queue=~"intake-[0-9]+"} > 10000
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} messages wait in the queue {{ $labels.queue }}."
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-rabbitmq"
+          runbook: docs/runbooks/RabbitmqQueueLong.md

@@ -1,0 +1,1 @@
+../../../app/platform.yml
