@@ -13,7 +13,7 @@
   become: true
   any_errors_fatal: true
   gather_facts: true
-  gather_subset: ["!all", "!min", distribution, dns, hardware, platform, virtual]
+  gather_subset: ["!all", "!min", distribution, dns, hardware, local, platform, virtual]
   pre_tasks:
     - name: Compute the variables that all roles share
       ansible.builtin.import_role:
@@ -159,6 +159,20 @@
       ansible.builtin.include_role:
         name: keycloak
         tasks_from: roll.yml
+
+- name: Configure OpenBao, one host at a time
+  hosts: identity
+  strategy: freehold.platform.freehold
+  force_handlers: true
+  become: true
+  serial: 1
+  any_errors_fatal: true
+  gather_facts: false
+  tasks:
+    - name: Run OpenBao while a service needs encryption
+      ansible.builtin.include_role:
+        name: openbao
+      when: topology_needs.used_by.encryption | length > 0 or ansible_facts['ansible_local']['openbao'] is defined
 
 - name: Configure Jaeger
   hosts: jaeger

@@ -140,7 +140,7 @@
     __update_units:
       - [keepalived.service, freehold-autoscaler.service, freehold-replicas.service]
       - [haproxy.service, haproxy-answers.service, "svc-*@*.service", keycloak.service, grafana.service,
-         oauth2-proxy.service]
+         oauth2-proxy.service, openbao.service]
       - [patroni.service, rabbitmq-server.service, freehold-valkey.target, "valkey-server@*.service",
          "valkey-own@*.service", docker-registry.service]
       - [pgbouncer.service, etcd.service, epmd.socket, epmd.service, swift.service, swift-gateway.service,

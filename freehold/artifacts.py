@@ -61,6 +61,7 @@ class Artifact(NamedTuple):
     maven: str = ""  # its coordinates: group:artifact:version:packaging
     go: GoModule | None = None  # what it is built from
     optional: bool = False  # the platform comes up without it
+    on_demand: bool = False  # its role gets it when a host needs it
 
 
 class GoModule(NamedTuple):
@@ -295,6 +296,8 @@ def link(folder: Path) -> list[str]:
     folder.mkdir(parents=True, exist_ok=True)
     names, skipped = [], {}
     for name, artifact in described().items():
+        if artifact.on_demand:
+            continue
         try:
             found = obtain(name)
         except ArtifactError as error:

@@ -91,6 +91,10 @@ PARTS: dict[str, Part] = {
     "tasks": Part("tasks for requests, messages and times", _in_lab("tasks", "tests/system", layout="three")),
     "access": Part("what services and operators may use", _in_lab("access", "tests/system", layout="three")),
     "compose": Part("a Compose file, built and deployed twice", _in_lab("compose", "tests/system", layout="three")),
+    "encryption": Part(
+        "keys of services and of the shop, during a rotation and a power cut",
+        _in_lab("encryption", "tests/system", layout="three"),
+    ),
     "tutorial": Part("the commands of the tutorial", _in_lab("tutorial", "tests/system", layout="three")),
     "empty": Part("a new lab without the sample shop", partial(_servers, "empty", path="tests/lab")),
     "valkey": Part("Celery and BullMQ with a Valkey of their own, during faults", _valkey),

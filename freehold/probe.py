@@ -17,7 +17,7 @@ import time
 import urllib.parse
 from typing import Any
 
-PKI = "/etc/freehold/pki"
+PKI, OPENBAO = "/etc/freehold/pki", "/etc/freehold/openbao.json"
 # What unattended-upgrades leaves alone, and where the versions that Debian has are known from.
 PACKAGES, LISTS = "/etc/apt/apt.conf.d/52freehold-packages", "/var/lib/apt/lists"
 # A replica is crashing after this many restarts, until it has run for this long.
@@ -45,7 +45,7 @@ PARTS = {
     "syslog-ng-core": "syslog-ng.service",
 }
 # Services of parts that Debian does not have, and those with another name than the unit above.
-SERVICES = ("keycloak", "jaeger", "victorialogs", "oauth2-proxy", "grafana", "valkey-*", "swift-gateway")
+SERVICES = ("keycloak", "jaeger", "victorialogs", "oauth2-proxy", "openbao", "grafana", "valkey-*", "swift-gateway")
 
 SCALING = ("freehold-autoscaler", "freehold-replicas")
 # `or` drops rows on its right whose labels are on its left too. It compares the metric's name only where `on` has it.
@@ -317,6 +317,14 @@ def queues(vhost: str) -> dict[str, int]:
     return {one["name"]: one["messages"] for one in json.loads(listed)}
 
 
+def openbao() -> dict[str, Any]:
+    """Return what this host's OpenBao reports once it has loaded its keys."""
+    with open(OPENBAO, encoding="utf-8") as file:
+        url = f"{json.load(file)['api_addr']}/v1/auth/token/lookup-self"
+    said = run("curl", "-fsS", "--noproxy", "*", "--max-time", "5", "--header", "X-Vault-Token: ready", url)
+    return dict(json.loads(said)["data"]["meta"])
+
+
 def service(name: str, *needs: str) -> dict[str, Any]:
     """Return this host's replicas of a service, and its part of the needs. Each need is KIND:NAME."""
     listed = json.loads(run("systemctl", "list-units", "--output=json", f"svc-{name}@*"))
@@ -334,6 +342,8 @@ def service(name: str, *needs: str) -> dict[str, Any]:
         answers["postgres"] = tell(database, named["postgres"])
     if "rabbitmq" in named and PARTS["rabbitmq-server"] in enabled():
         answers["rabbitmq"] = tell(queues, named["rabbitmq"])
+    if "encryption" in named and os.path.exists(OPENBAO):
+        answers["encryption"] = tell(openbao)
     for path in glob.glob(OWN_VALKEYS.replace("*", named["valkey"])) if "valkey" in named else []:
         with open(SPREAD, encoding="utf-8") as file:
             answers["valkey"] = tell(own_valkey, path, json.load(file))

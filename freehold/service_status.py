@@ -55,13 +55,19 @@ def _rabbitmq(need: dict[str, Any], answers: status.Answers) -> str:
     return ""
 
 
+def _encryption(need: dict[str, Any], answers: status.Answers) -> str:
+    hosts = ", ".join(_parts(answers, "encryption"))
+    return hosts and f"key {need['name']} on {hosts}"
+
+
 def _described(kind: str, need: dict[str, Any], answers: status.Answers) -> str:
     """Return the state of a need in words, or nothing if it is not available."""
     if "from" in need:
         return f"external.{need['from']}, not checked"
     if kind in ("bucket", "login"):
         return f"{'bucket' if kind == 'bucket' else 'client'} {need['name']}, not checked"
-    return {"postgres": _postgres, "valkey": _valkey, "rabbitmq": _rabbitmq}[kind](need, answers)
+    ways = {"postgres": _postgres, "valkey": _valkey, "rabbitmq": _rabbitmq, "encryption": _encryption}
+    return ways[kind](need, answers)
 
 
 def _last_run(run: dict[str, Any]) -> str:

@@ -53,3 +53,18 @@ tests:
         exp_samples:
           - {labels: 'service:replicas_desired:count{service="orders-api", instance="app1"}', value: 2}
           - {labels: 'service:replicas_desired:count{service="identity", instance="ops1"}', value: 1}
+  - name: "OpenBaoDown: for longer than a restart takes"
+    interval: 1m
+    input_series:
+      - series: 'haproxy_server_status{job="host_proxy", instance="ops1", proxy="service-platform_encryption", server="local", state="UP"}'
+        values: '1 0 0 1 0x6'
+    alert_rule_test:
+      - {eval_time: 5m, alertname: OpenBaoDown, exp_alerts: []}
+      - eval_time: 9m
+        alertname: OpenBaoDown
+        exp_alerts:
+          - exp_labels: {severity: critical, service: platform_encryption, instance: ops1}
+            exp_annotations:
+              summary: "OpenBao on ops1 does not answer (0 servers there are ready)."
+              dashboard: "/d/freehold-service"
+              runbook: docs/runbooks/OpenBaoDown.md

@@ -442,3 +442,10 @@ backup:
     says: [must be at least 1 (they are 7 and 0), at least 256 (it is 0)]
   - vars: {patroni_parameters: {archive_command: "true"}}
     says: [patroni_parameters sets archive_command]
+openbao:
+  - change: {needs: {encryption: {}}}
+    vars: {openbao_secret: ""}
+    says: [openbao_secret and its previous values must have at least 20 characters, vault.yml]
+  - change: {needs: {encryption: {}}}
+    facts: {ansible_local: {openbao: {fingerprints: [of another secret]}}, architecture: aarch64}
+    says: [lack a value that ops1 has used, ops1 is aarch64]

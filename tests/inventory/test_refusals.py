@@ -26,6 +26,7 @@ HOSTS = {
         "jaeger",
         "victorialogs",
         "oauth2_proxy",
+        "openbao",
         "grafana",
         "autoscaler",
     ],

@@ -13,7 +13,7 @@ import pytest
 from tests.inventory.conftest import ROOT, variables
 
 RELEASED = Path(__file__).with_name("released")
-LATER_SECRETS = ("backup_passphrase", "needs_secret", "swift_secret")
+LATER_SECRETS = ("backup_passphrase", "needs_secret", "openbao_secret", "swift_secret")
 
 
 @pytest.fixture

@@ -20,6 +20,7 @@ NEEDS = {
     "rabbitmq": ("queues", "read, write, declare"),
     "bucket": ("bucket", USE),
     "login": ("login", "log users in"),
+    "encryption": ("key", "encrypt, decrypt"),
     "mail": ("mail", "send"),
 }
 # A password is of no use without one of these in `egress`. The edge publishes logins and buckets.

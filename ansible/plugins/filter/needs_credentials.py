@@ -32,6 +32,7 @@ AS_FILES = (
     "OIDC_CLIENT_SECRET",
     "SMTP_URL",
     "SMTP_PASSWORD",
+    "VAULT_TOKEN",
 )
 
 
@@ -143,6 +144,14 @@ def _login(need: Mapping[str, Any], platform: Platform, service: Mapping[str, An
     }
 
 
+def _encryption(need: Mapping[str, Any], platform: Platform, gateway: str) -> dict[str, str]:
+    return {
+        "VAULT_ADDR": f"http://{gateway}:{platform.ports.get('encryption_out')}",
+        "VAULT_TOKEN": needs_password(platform.secret, "encryption", need["name"]),
+        "VAULT_TRANSIT_KEY": need["name"],
+    }
+
+
 def _variables(service: Mapping[str, Any], platform: Platform, *, one_off: bool) -> dict[str, dict[str, str]]:
     """Return the variables of each need of a service."""
     needs = {kind: need for kind, need in service["needs"].items() if "from" not in need}
@@ -162,6 +171,8 @@ def _variables(service: Mapping[str, Any], platform: Platform, *, one_off: bool)
         found["bucket"] = _bucket(needs["bucket"], platform, service["gateway"])
     if "login" in needs:
         found["login"] = _login(needs["login"], platform, service)
+    if "encryption" in needs:
+        found["encryption"] = _encryption(needs["encryption"], platform, service["gateway"])
     return found
 
 

@@ -18,6 +18,7 @@ EGRESS = {
     "rabbitmq": "rabbitmq_proxy",
     "bucket": "storage",
     "login": "identity",
+    "encryption": "encryption",
 }
 # With one of these options, a need has no server of its own to configure. It can then have only those next to it.
 ONLY_WITH = {"from": ("owner",), "cluster": ("name", "evict")}
@@ -88,6 +89,7 @@ OPTIONS = {
         ),
     },
     "mail": {"from": _FROM},
+    "encryption": {"name": _NAME},
 }
 
 

@@ -15,7 +15,7 @@ KEYS = ("name", "role", "email", "ssh_keys")
 # Packages create these accounts after the operators have theirs.
 TAKEN = (
     *("root", "postgres", "pgbouncer", "etcd", "valkey", "rabbitmq", "epmd", "haproxy", "swift", "keycloak", "jaeger"),
-    *("prometheus", "grafana", "victorialogs", "oauth2-proxy", "docker-registry", "autoscaler", "syslog-ng"),
+    *("prometheus", "grafana", "victorialogs", "oauth2-proxy", "openbao", "docker-registry", "autoscaler", "syslog-ng"),
 )
 
 

@@ -29,7 +29,7 @@ __base_rules:
     msg: "services: {{ topology_needs.problems | join('. ') }}."
   - that: needs_secret | default('') | string | length > 0
       or not (topology_needs.databases or topology_needs.vhosts or topology_needs.clients
-              or topology_needs.used_by.valkey)
+              or topology_needs.used_by.valkey or topology_needs.used_by.encryption)
     msg: >-
       needs_secret is empty, and the passwords for `needs` of services are derived from it. In the lab `make up`
       generates it; elsewhere set it in inventories/NAME/group_vars/all/vault.yml.

@@ -53,6 +53,12 @@ __host_proxy_identity_gateways: >-
      | map(attribute='number')
      | map('regex_replace', '^(.*)$', topology_service_network_prefix ~ '.\1.1') }}
 
+__host_proxy_encrypts: "{{ 'identity' in group_names and topology_needs.used_by.encryption | length > 0 }}"
+__host_proxy_encryption_gateways: >-
+  {{ __host_proxy_services | selectattr('egress', 'contains', 'encryption')
+     | map(attribute='number')
+     | map('regex_replace', '^(.*)$', topology_service_network_prefix ~ '.\1.1') }}
+
 __host_proxy_amqp_gateways: >-
   {{ __host_proxy_services | selectattr('egress', 'contains', 'rabbitmq_proxy')
      | map(attribute='number')
@@ -100,6 +106,10 @@ __host_proxy_rules:
     msg: "topology_ports must have `amqps_out: 15471` for services that need RabbitMQ."
   - that: "'valkey_out' in topology_ports or topology_own_valkeys | length == 0"
     msg: "topology_ports must have `valkey_out: 15479` for services that need Valkey."
+  - that: "['openbao', 'encryption_out'] is subset(topology_ports) or not topology_needs.used_by.encryption"
+    msg: "topology_ports must have `openbao: 8200` and `encryption_out: 15482` for services that need encryption."
+  - that: groups['identity'] | default([]) | length > 0 or not topology_needs.used_by.encryption
+    msg: The group identity is empty or missing. Its hosts run OpenBao for services that need encryption.
   - that: groups['postgres'] | default([]) | length > 0
     msg: >-
       The group postgres is empty or missing. The host proxy of {{ inventory_hostname }} connects services to its hosts.

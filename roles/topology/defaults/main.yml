@@ -87,6 +87,8 @@ topology_ports:
   postgres_read_write: 15432
   postgres_read_only: 15433
   identity: 15480
+  openbao: 8200
+  encryption_out: 15482
   traces_out: 15418
   traces: 4318
   victorialogs: 9428
@@ -138,7 +140,7 @@ topology_access:
   - {from: [any], to: edge, ports: [80, 443], why: users}
   - {from: [edge], to: edge, ports: [], protocol: vrrp, why: keepalived}
   - {from: [edge], to: app, ports: [8443], why: requests to the services}
-  - {from: [edge, app], to: identity, ports: [8443], why: login and the public keys of access tokens}
+  - {from: [edge, app], to: identity, ports: [8443], why: "login, the public keys of access tokens, encryption"}
   - {from: [edge], to: grafana, ports: [8443], why: dashboards}
   - {from: [edge], to: loki, ports: [8443], why: log search}
   - {from: [ops], to: identity, ports: [7800, 57800], why: Keycloak's cluster}
@@ -182,6 +184,7 @@ topology_endpoints:
   storage: {gateway: true, ports: [15490]}
   traces: {gateway: true, ports: [15418]}
   valkey: {tiers: [data, shard], ports: [7000, 7001, 7100, 7101]}
+  encryption: {gateway: true, ports: [15482]}
   valkey_proxy: {gateway: true, ports: [15479]}
 
 # Name servers for containers, by default those of the host. If that is one on loopback, set the name servers behind it.

@@ -164,6 +164,8 @@ argument_specs:
           postgres_read_write: 15432
           postgres_read_only: 15433
           identity: 15480
+          openbao: 8200
+          encryption_out: 15482
           traces_out: 15418
           traces: 4318
           victorialogs: 9428
@@ -248,7 +250,7 @@ argument_specs:
             to: identity
             ports:
               - 8443
-            why: login and the public keys of access tokens
+            why: "login, the public keys of access tokens, encryption"
           - from:
               - edge
             to: grafana
@@ -482,6 +484,7 @@ argument_specs:
               - 7001
               - 7100
               - 7101
+          encryption: {gateway: true, ports: [15482]}
           valkey_proxy: {gateway: true, ports: [15479]}
       topology_resolvers:
         description: >-

@@ -38,3 +38,11 @@ groups:
           or count by (service, instance, zone) (label_replace(
           haproxy_server_status{job="host_proxy", proxy=~"service-.+", server="local", state="UP"},
           "service", "$1", "proxy", "service-(.+)"))
+      - alert: OpenBaoDown
+        expr: service:replicas_up:count{service="platform_encryption"} == 0
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "OpenBao on {{ $labels.instance }} does not answer ({{ $value }} servers there are ready)."
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-service"
+          runbook: docs/runbooks/OpenBaoDown.md

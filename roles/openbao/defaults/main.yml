@@ -1,0 +1,3 @@
+---
+openbao_secret: ""
+openbao_secrets_previous: []

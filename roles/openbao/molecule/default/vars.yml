@@ -1,0 +1,3 @@
+---
+services:
+  - {name: cards, image: cards, needs: {encryption: {}}}

@@ -1,0 +1,43 @@
+---
+# Licensed under the MPL 2.0. The sha256 is that of the program in the tests (tests/support/openbao.py).
+__openbao_artifact:
+  name: openbao
+  version: 2.7.2
+  file: openbao-2.7.2-linux-amd64
+  sha256: 9c5f36287c673f386e1533e9c044169a248e4ee50dd54810fa766e95bd41b788
+  release: https://github.com/openbao/openbao/releases/download/v2.7.2/openbao_2.7.2_linux_amd64.tar.gz
+  release_member: bao
+  release_sums: https://github.com/openbao/openbao/releases/download/v2.7.2/checksums.txt
+  on_demand: true
+
+__openbao_is_needed: "{{ topology_needs.used_by.encryption | length > 0 }}"
+__openbao_program: "/opt/openbao-{{ __openbao_artifact.version }}/bao"
+__openbao_config: /etc/freehold/openbao.json
+__openbao_unit: /etc/systemd/system/openbao.service
+__openbao_ready: "http://127.0.0.1:{{ topology_ports.openbao }}/v1/auth/token/lookup-self"
+
+# One for each version of the keys, the oldest first.
+__openbao_secrets: "{{ ([openbao_secret] + openbao_secrets_previous) | map('string') | reverse }}"
+__openbao_fingerprints: "{{ __openbao_secrets | select | map('freehold.platform.needs_password', 'fingerprint', '') }}"
+__openbao_known: "{{ ansible_facts['ansible_local']['openbao']['fingerprints'] | default([]) }}"
+__openbao_fact: /etc/ansible/facts.d/openbao.fact
+__openbao_settings: >-
+  {{ topology_needs.used_by.encryption
+     | freehold.platform.openbao_settings(__openbao_secrets, needs_secret, topology_rotation, topology_ports.openbao) }}
+
+__openbao_files:
+  - {content: "{{ {'fingerprints': __openbao_fingerprints} | to_json }}\n", dest: "{{ __openbao_fact }}"}
+  - {content: "{{ __openbao_settings.text }}", dest: "{{ __openbao_config }}", mode: "0600", secret: true}
+  - {src: openbao.service.j2, dest: "{{ __openbao_unit }}"}
+
+__openbao_rules:
+  - that: not __openbao_is_needed or __openbao_secrets | map('length') | min >= 20
+    msg: >-
+      openbao_secret and its previous values must have at least 20 characters, because a service needs `encryption`.
+      In the lab `make up` generates it; elsewhere set it in inventories/NAME/group_vars/all/vault.yml.
+  - that: not __openbao_is_needed or __openbao_fingerprints[:__openbao_known | length] == __openbao_known
+    msg: >-
+      openbao_secret and openbao_secrets_previous lack a value that {{ inventory_hostname }} has used, or have another
+      order. Encrypted data would be unreadable. Use the current vault (docs/how-to/encryption.md#replace-the-keys).
+  - that: not __openbao_is_needed or ansible_facts['architecture'] | default('x86_64') == 'x86_64'
+    msg: "{{ inventory_hostname }} is {{ ansible_facts['architecture'] }}: OpenBao is installed on x86_64 (amd64) only."
