@@ -2,6 +2,7 @@
 # The order service on the platform: its entries of `services`, and its database, queues, users, alerts and dashboards.
 # These are the defaults of the role sample_shop, so an inventory can override each of them.
 sample_shop_enabled: true
+sample_shop_encryption: local
 
 topology_order_services:
   - name: orders-api
@@ -18,7 +19,8 @@ topology_order_services:
     memory_mb: 256
     cpus: 1.0
     settings: >-
-      {{ topology_orders_settings | combine(topology_orders_identity, {'ORDERS_BUNDLE_MILLISECONDS': '10'}) }}
+      {{ topology_orders_settings | combine(topology_orders_identity, {'ORDERS_BUNDLE_MILLISECONDS': '10'},
+           {'ORDERS_ENCRYPT_WITH': 'platform'} if sample_shop_encryption == 'platform' else {}) }}
     secrets:
       - orders_database_password
       - orders_rabbitmq_password
@@ -26,6 +28,7 @@ topology_order_services:
       - orders_hmac_key
       - orders_field_key
       - orders_oidc_client_secret
+    needs: "{{ {} if sample_shop_encryption == 'local' else {'encryption': {'name': 'orders'}} }}"
     egress: [identity, names, postgres, rabbitmq, traces, valkey]
     pre_deploy: [orders, migrate]
     pre_deploy_secrets: [orders_owner_database_password]
@@ -63,13 +66,16 @@ topology_order_services:
     drain_seconds: 15
     memory_mb: 256
     cpus: 1.0
-    settings: "{{ topology_orders_settings }}"
+    settings: >-
+      {{ topology_orders_settings
+         | combine({'ORDERS_ENCRYPT_WITH': 'platform'} if sample_shop_encryption == 'platform' else {}) }}
     secrets:
       - orders_database_password
       - orders_rabbitmq_password
       - orders_valkey_password
       - orders_hmac_key
       - orders_field_key
+    needs: "{{ {} if sample_shop_encryption == 'local' else {'encryption': {'name': 'orders'}} }}"
     egress: [internet, names, postgres, rabbitmq, traces, valkey]
     command: [orders, worker]
     routes: []

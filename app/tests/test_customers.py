@@ -257,6 +257,7 @@ def test_a_key_that_is_not_there_is_named_in_the_log_and_the_service_goes_on(
         "name = address",
         "name = set_byte(name, octet_length(name) - 1, get_byte(name, octet_length(name) - 1) # 1)",
         "name = set_byte(name, 0, 2)",
+        "name = set_byte(name, 0, 3)",
         "name = substring(name FOR 34)",
     ],
 )

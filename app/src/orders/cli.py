@@ -24,6 +24,7 @@ def _serve(settings: Settings, _arguments: argparse.Namespace) -> None:
     # Check the settings here: an error then ends this process with one line, instead of Granian's with a traceback.
     settings.hmac_keys()
     settings.field_keys()
+    settings.transit()
     settings.identity_provider()
     settings.browsers()
     settings.traces()
@@ -47,6 +48,7 @@ def _work(settings: Settings, _arguments: argparse.Namespace) -> None:
     from orders.worker.run import work  # noqa: PLC0415
 
     settings.field_keys()
+    settings.transit()
     settings.webhooks()
     asyncio.run(work(settings))
 

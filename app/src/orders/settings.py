@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from ipaddress import IPv4Network, IPv6Network, ip_network
 from math import isfinite
 from pathlib import Path
-from typing import Annotated, NamedTuple, Self
+from typing import Annotated, Literal, NamedTuple, Self
 from urllib.parse import urlsplit
 
 import msgspec
@@ -110,6 +110,7 @@ class Settings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     webhook_ca_file: str = ""  # empty: the public certificate authorities
     webhook_retry_seconds: str = "5,60,600,3600,21600"  # one for each queue, at most the queue's own limit
     webhook_failure_seconds: int = 432000
+    encrypt_with: Literal["local", "platform"] = "local"  # the key for personal data that is written
     port: int = 8000
     worker_port: int = 8001
     traces_endpoint: str = ""  # full URL of an OTLP collector, http://... or https://...; empty: no spans
@@ -197,6 +198,19 @@ class Settings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         if len({*keys}) < len(keys):
             raise SettingsError(f"The secrets orders_field_key and {OTHER_FIELD_KEYS} contain the same key twice.")
         return tuple(keys)
+
+    def transit(self, environment: Mapping[str, str] = os.environ) -> tuple[str, str, str] | None:
+        """Return the address, the token and the key's name for the platform's encryption, if the service has them.
+
+        Raises:
+            SettingsError: they are needed and missing.
+        """
+        address, key = environment.get("VAULT_ADDR"), environment.get("VAULT_TRANSIT_KEY")
+        if address and key:
+            return address, self.secret("VAULT_TOKEN"), key
+        if self.encrypt_with == "platform":
+            raise SettingsError("ORDERS_ENCRYPT_WITH is platform, so VAULT_ADDR and VAULT_TRANSIT_KEY must be set.")
+        return None
 
     def identity_provider(self) -> IdentityProvider:
         """Return the identity provider, which `serve` always needs.

@@ -9,6 +9,12 @@ argument_specs:
           Whether the platform has the sample shop, with its database, queues, bucket, users, alerts and dashboards.
           If false, its secrets are not needed. Data that exists is not deleted.
         type: bool
+      sample_shop_encryption:
+        description: >-
+          Key for personal data. C(local) is C(orders_field_key), in the containers. C(platform) is a key in OpenBao.
+          C(both) writes with the first and reads with both; use it between the two (app/docs/operations.md).
+        type: str
+        choices: [local, both, platform]
       sample_shop_application:
         description: What the roles create for the sample shop, by the variable that each list is for.
         type: dict

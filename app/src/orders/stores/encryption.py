@@ -3,6 +3,8 @@
 An encrypted field consists of: version 1 of this format (1 byte), the ID of the key (4), a nonce (12), and the
 ciphertext and tag of AES-256-GCM. It is bound to its table, column and row, and cannot be decrypted elsewhere. The
 first key encrypts and all keys decrypt, so keys can be changed without rewriting any row.
+
+Version 2 is encrypted by the platform. It has the version of the platform's key instead of an ID.
 """
 
 import os
@@ -16,8 +18,9 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 
 from orders.settings import Settings, SettingsError
+from orders.stores.transit import Ciphertext, Transit
 
-_VERSION = 1
+_VERSION, _BY_PLATFORM = 1, b"\x02"
 _KEY_BYTES, _ID_BYTES, _NONCE_BYTES, _TAG_BYTES = 32, 4, 12, 16
 _HEAD_BYTES = 1 + _ID_BYTES
 MOST_ADDED = _HEAD_BYTES + _NONCE_BYTES + _TAG_BYTES  # bytes that encryption adds
@@ -92,6 +95,8 @@ class LocalSealer:
             sealed[_HEAD_BYTES : MOST_ADDED - _TAG_BYTES],
             sealed[MOST_ADDED - _TAG_BYTES :],
         )
+        if sealed.startswith(_BY_PLATFORM):
+            raise SealingError(f"{place} has the encryption format of the platform, and VAULT_ADDR is not set.")
         if len(sealed) < MOST_ADDED or head[0] != _VERSION:
             raise SealingError(f"{place} has an unknown encryption format.")
         key = self._keys.get(head[1:])
@@ -106,13 +111,55 @@ class LocalSealer:
             ) from None
 
 
+class PlatformSealer:
+    """Decrypts fields of both formats, and encrypts with the platform's key if `encrypts` is set."""
+
+    def __init__(self, transit: Transit, local: Sealer, *, encrypts: bool) -> None:
+        self._transit, self._local, self._encrypts = transit, local, encrypts
+
+    async def seal(self, fields: Mapping[Place, bytes]) -> dict[Place, bytes]:
+        """Return the encrypted fields.
+
+        Raises:
+            UnavailableError: the encryption service does not respond.
+        """
+        if not self._encrypts:
+            return await self._local.seal(fields)
+        sealed = await self._transit.encrypt([(text, _bound(_BY_PLATFORM, place)) for place, text in fields.items()])
+        return {
+            place: _BY_PLATFORM + one.version.to_bytes(_ID_BYTES) + one.content
+            for place, one in zip(fields, sealed, strict=True)
+        }
+
+    async def open(self, fields: Mapping[Place, bytes]) -> dict[Place, bytes]:
+        """Return the decrypted fields.
+
+        Raises:
+            SealingError: a field cannot be decrypted. The message names its place and its key.
+            UnavailableError: the encryption service does not respond.
+        """
+        remote = {
+            place: Ciphertext(int.from_bytes(sealed[1:_HEAD_BYTES]), sealed[_HEAD_BYTES:])
+            for place, sealed in fields.items()
+            if sealed.startswith(_BY_PLATFORM)
+        }
+        opened = await self._local.open({place: sealed for place, sealed in fields.items() if place not in remote})
+        texts = await self._transit.decrypt([(one, _bound(_BY_PLATFORM, place)) for place, one in remote.items()])
+        for (place, one), text in zip(remote.items(), texts, strict=True):
+            if text is None:
+                raise SealingError(f"{place} cannot be decrypted with version {one.version} of the platform's key.")
+            opened[place] = text
+        return opened
+
+
 def sealer(settings: Settings) -> Sealer:
     """Return the encryption of this service.
 
     Raises:
         SettingsError: a key is missing or invalid. The message names its secret.
     """
-    return LocalSealer(settings.field_keys())
+    local, access = LocalSealer(settings.field_keys()), settings.transit()
+    return PlatformSealer(Transit(*access), local, encrypts=settings.encrypt_with == "platform") if access else local
 
 
 def _derive(secret: bytes, purpose: bytes, length: int) -> bytes:

@@ -24,6 +24,7 @@ from psycopg import AsyncConnection
 from psycopg_pool import PoolTimeout
 
 from orders.events.schemas import DUE_QUEUE, Record
+from orders.http.errors import UnavailableError
 from orders.settings import RETRY_STEPS, Settings
 from orders.stores.encryption import SealingError, sealer
 from orders.stores.postgres import Database
@@ -230,6 +231,10 @@ class Deliverer:
         sealed = {place: stored for place, stored in places_.items() if stored is not None}
         try:
             opened = await self._sealer.open(sealed)
+        except UnavailableError as error:
+            # Not the receiver's fault, so it counts as no attempt. The event is due again when its lease ends.
+            _LOG.warning("Events for the webhook %s wait: %s", endpoint_id, error)
+            return
         except SealingError as error:
             # Treat it as a failed attempt: an operator may restore the key.
             _LOG.error("Events for the webhook %s cannot be signed: %s", endpoint_id, error)
