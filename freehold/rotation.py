@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from freehold import changed_images, paths, playbooks, recovery_sheet, secrets, up
+from freehold import backups, changed_images, paths, playbooks, recovery_sheet, secrets, up
 from freehold.command import hint
 from freehold.errors import UserError
 from freehold.locks import locked
@@ -190,6 +190,12 @@ def _begin(inventory: str, code: str) -> None:
         shutil.rmtree(state / NEXT)
 
 
+def _save_keys(inventory: str) -> None:
+    """Take the vault to the second place. Data that the new keys encrypt is there within a minute."""
+    if next(iter(playbooks.variables(inventory, "postgres[0]", "backup_offsite").values()))["backup_offsite"]:
+        backups.make(inventory, test=False)
+
+
 def _steps(inventory: str, code: str, *, downtime: bool) -> Vault:
     """Do the steps that remain, and return the vault."""
     steps = list(STEPS)
@@ -206,6 +212,8 @@ def _steps(inventory: str, code: str, *, downtime: bool) -> Vault:
             # The interrupted run may have written files that no part has loaded, and this run found them unchanged.
             up.play(inventory, "update", variables={"request": "restart", "install": False, "downtime": downtime})
             was_interrupted = False
+        if rotation["step"] == "accept":
+            _save_keys(inventory)
         vault = Vault(inventory)  # somebody may have edited it meanwhile
         is_last = number == len(steps)
         vault.change({VARIABLE: None} if is_last else changes(steps[number], vault.values, rotation["secrets"]))

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from freehold import paths, playbooks, recovery_sheet, rotation, secrets, specs, up
+from freehold import backups, paths, playbooks, recovery_sheet, rotation, secrets, specs, up
 from freehold.errors import UserError, WrongValueError
 from freehold.progress import CommandError
 from freehold.recovery_sheet import Sheet
@@ -121,6 +121,8 @@ def test_the_passphrase_changes_only_after_the_user_has_its_sheet(
     place = {"url": "https://example.org/bucket", "access_key": "a", "secret_key": "b"}
     (inventory / "zz.yml").write_text(yaml.safe_dump({"backup_offsite": place}), encoding="utf-8")
     monkeypatch.setattr(up, "play", lambda *_: None)
+    saved = []
+    monkeypatch.setattr(backups, "make", lambda *_, **__: saved.append(Vault(NAME).values[rotation.VARIABLE]["step"]))
     before, file = Vault(NAME).values, up.Run(NAME, 0).state / rotation.NEXT / recovery_sheet.FILE
     with pytest.raises(UserError, match="No secret is replaced yet"):
         rotation.rotate(NAME)
@@ -129,6 +131,7 @@ def test_the_passphrase_changes_only_after_the_user_has_its_sheet(
         rotation.rotate(NAME, Sheet(NAME, before[rotation.PASSPHRASE], place).code)
     assert Vault(NAME).values == before
     rotation.rotate(NAME, copied.code)
+    assert saved == ["accept"], "new keys must reach the second place before they encrypt data"
     assert Vault(NAME).values[rotation.PASSPHRASE] == copied.passphrase != before[rotation.PASSPHRASE]
     assert not recovery_sheet.gap(next(iter(playbooks.variables(NAME, "all[0]", *recovery_sheet.VARIABLES).values())))
     assert not file.exists()
