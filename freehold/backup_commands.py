@@ -8,7 +8,7 @@ import rich_click as click
 
 from freehold.command import Command
 from freehold.options import ADDRESSES, HOST_NAME, INVENTORY, JSON, USER
-from freehold.parameters import Argument, OneOf, Option
+from freehold.parameters import Argument, OneOf, Option, Text
 
 PANEL = "Backups"
 CONFIRM = Option(
@@ -70,6 +70,15 @@ def _backups(inventory: str, as_json: bool) -> int:
         Option(["--to"], envvar="TO", default="", example="2027-01-05 14:30", help="Time, by default in your zone."),
         Option(["--in-place"], envvar="IN_PLACE", is_flag=True, help="Replace the running databases."),
         Option(
+            ["--valkey"],
+            envvar="VALKEY",
+            type=Text("name", "([a-z][a-z0-9-]{0,39})?", "be the name of a service's Valkey, such as shop"),
+            default="",
+            example="shop",
+            is_usual=False,
+            help="Replace the keys of this service's Valkey instead.",
+        ),
+        Option(
             ["--from", "place"],
             envvar="FROM",
             type=OneOf("place", lambda: ("buckets", "offsite")),
@@ -100,13 +109,19 @@ def _backups(inventory: str, as_json: bool) -> int:
         INVENTORY,
     ],
 )
-def _restore(*, inventory: str, to: str, in_place: bool, place: str, host: str, remove: str, confirm: str) -> None:
+def _restore(
+    *, inventory: str, to: str, in_place: bool, valkey: str, place: str, host: str, remove: str, confirm: str
+) -> None:
     """Restore PostgreSQL to a point in time, as a read-only copy or in place."""
     from freehold import restore
 
     if bool(to) == bool(remove):
         raise click.UsageError("Give either a time, or what to remove.")
-    if remove:
+    if valkey and (remove or host):
+        raise click.UsageError("A Valkey has no copy: give only its name and a time.")
+    if valkey:
+        restore.valkey(inventory, valkey, restore.moment(to), place, confirm)
+    elif remove:
         restore.remove(inventory, remove, confirm)
     elif in_place:
         restore.in_place(inventory, restore.moment(to), place, confirm)

@@ -1,4 +1,4 @@
-"""`restore`: PostgreSQL as it was at a time, as a copy or instead of the running database."""
+"""`restore`: PostgreSQL or a service's Valkey as it was at a time."""
 
 from __future__ import annotations
 
@@ -79,6 +79,25 @@ def in_place(inventory: str, to: float, place: str, confirm: str) -> None:
     up.play(inventory, "restore", variables={"to": to, "place": place, "confirm": name})
     print(f"The databases are as they were at {local(to)}. Each host keeps its old data folder.")
     print(f"To delete these folders: {hint('restore', remove='old', inventory=inventory)}")
+
+
+def valkey(inventory: str, name: str, to: float, place: str, confirm: str) -> None:
+    """Replace the keys of a service's Valkey with its last snapshot up to a time."""
+    confirmed(
+        inventory, confirm, f"This replaces all keys of the Valkey {name} with its last backup up to {local(to)}."
+    )
+    backups = _backups(inventory, place)
+    with phase("restore"):
+        # The host that makes the backups, so that none is made of half the keys.
+        roles, errors = backups.ask(backups.hosts, "is-primary")
+        if roles:
+            host = max(roles, key=roles.__getitem__)
+            answers, errors = backups.ask([host], "restore-valkey", f"--name={name}", f"--to={to}", f"--place={place}")
+        if errors:
+            raise UserError("\n".join(errors))
+    times = {key: local(datetime.fromisoformat(text).timestamp()) for key, text in answers[host].items()}
+    print(f"The Valkey {name} has its keys of {times['restored']}.")
+    print(f'To undo this within a day, restore it to "{times["replaced"]}".')
 
 
 def remove(inventory: str, what: str, confirm: str) -> None:

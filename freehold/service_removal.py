@@ -26,7 +26,7 @@ def remove(inventory: str, service: str, *, delete_data: bool, confirm: str) -> 
     kept = "".join(f"\nIts {kind} stays, for {', '.join(names)}." for kind, names in users.items())
     warning = (
         f"This deletes the database, Valkey, virtual host, bucket and client with the name {service}, even if they "
-        f"were made by hand. Keys and messages are in no backup.{kept}"
+        f"were made by hand. Messages are in no backup.{kept}"
     )
     name = restore.confirmed(inventory, confirm, warning)
     up.converge(inventory)

@@ -21,7 +21,7 @@ from freehold.lab import Lab, lab_name
 from freehold.lab.hosts import HostSpec
 from freehold.lab.volumes import Volume
 from freehold.parts import PART
-from tests.support import buckets, watch
+from tests.support import buckets, openbao, watch
 from tests.support.site import ROOT
 
 MEMORY_MB = 4096
@@ -36,6 +36,21 @@ SFTP_SERVER = """
     echo 'restrict,command="internal-sftp" {key}' > /home/keeper/.ssh/authorized_keys
     cat /etc/ssh/ssh_host_*_key.pub
 """
+SERVICE = {
+    "name": "keeper",
+    "image": "{{ topology_order_services[0].image }}",
+    "archive": "{{ topology_orders_archive }}",
+    "command": ["sleep", "infinity"],
+    "memory_mb": 96,
+    "needs": {"valkey": {"memory_mb": 16}, "encryption": {}},
+}
+CLIENTS = """import os, httpx, valkey
+store = valkey.from_url(os.environ["REDIS_URL"], decode_responses=True)
+bao = httpx.Client(base_url=os.environ["VAULT_ADDR"] + "/v1/transit")
+bao.headers["X-Vault-Token"] = os.environ["VAULT_TOKEN"]
+"""
+KEEP = 'store.set("key", bao.post("/encrypt/keeper", json={"plaintext": "kept"}).json()["data"]["ciphertext"])'
+READ = 'print(bao.post("/decrypt/keeper", json={"ciphertext": store.get("key")}).json()["data"]["plaintext"])'
 
 
 class Controller:
@@ -92,10 +107,15 @@ def stored(lab: Lab, server: HostSpec) -> set[str]:
     return set(lab.ssh(server.address, script).splitlines())
 
 
+def in_service(lab: Lab, server: HostSpec, line: str) -> str:
+    return lab.ssh(server.address, f"sudo podman exec keeper-1 python3 -c {shlex.quote(CLIENTS + line)}").strip()
+
+
 @pytest.mark.slow("twenty minutes", "recovery")
 def test_the_sheet_and_the_second_place_are_enough(tmp_path: Path) -> None:
     lab = Lab(lab_name())
     lab.prepare()
+    openbao.provide()
     old, servers = Controller(lab, tmp_path / "old"), rent(lab, "old", range(17, 20), image="")
     hosts = ",".join(server.address for server in servers)
     old.run(f".venv/bin/freehold init --hosts {hosts} --user admin --domain none --vip {lab.prefix}.30 --alerts none")
@@ -103,7 +123,8 @@ def test_the_sheet_and_the_second_place_are_enough(tmp_path: Path) -> None:
     file = inventory / "hosts.yml"
     file.write_text(re.sub(r"memory_mb: \d+", f"memory_mb: {MEMORY_MB}", file.read_text()))
     more = {"ansible_ssh_common_args": old.ssh, "backup_offsite": second_place(lab, old.folder / "key")}
-    (inventory / "group_vars/all/more.yml").write_text(yaml.safe_dump(more))
+    own = {"services": "{{ topology_order_services + [keeper] }}", "keeper": SERVICE}
+    (inventory / "group_vars/all/more.yml").write_text(yaml.safe_dump({**more, **own}))
     order = next(line for line in old.run("make up").splitlines() if line.strip().startswith("curl "))
 
     # No inventory describes these: objects, a policy, and an image that only one registry has.
@@ -112,6 +133,7 @@ def test_the_sheet_and_the_second_place_are_enough(tmp_path: Path) -> None:
             s3.upload_fileobj(io.BytesIO(content), buckets.PUBLIC, f"kept/{key}")
     lab.ssh(servers[0].address, """sudo rabbitmqctl set_policy --vhost orders by-hand ^none '{"max-length": 1}'""")
     lab.ssh(servers[0].address, "sudo cp -a /var/lib/docker-registry/docker/registry/v2/repositories/{orders,own}")
+    in_service(lab, servers[0], KEEP)
     assert "the recovery sheet is not confirmed" in old.run("make backup TEST=1")
     sheet = Path(shutil.copy(old.clone / ".state/production/recovery-sheet.yml", tmp_path))
     old.run(f"make backup CONFIRM={sheet.read_text().split()[-1]}")
@@ -137,6 +159,7 @@ def test_the_sheet_and_the_second_place_are_enough(tmp_path: Path) -> None:
     print(f"{printed}\nrecovered in {time.monotonic() - started:.0f} s")
     assert "Backups are complete" in printed
     assert before - stored(lab, servers[1]) == set()
+    assert in_service(lab, servers[1], READ) == "kept"
     assert json.loads(new.run("make -s history JSON=1")) == history
     assert (new.clone / ".state/production/pki/ca.crt").read_text() == authority
     with closing(buckets.client(buckets.exported(new.run("make -s bucket BUCKET=pictures")))) as s3:

@@ -212,6 +212,48 @@ def test_servers_and_sentinels_load_a_renewed_certificate(site: Site) -> None:
     assert [site.ask(host, served.format(site.addresses[host], port)) for port in (PORT, PORT + 200)] == [wanted] * 2
 
 
+EVERY_KIND = """import redis
+server, last = (redis.Redis.from_url(os.environ["REDIS_URL"][:-1] + number) for number in ("0", "15"))
+"""
+FILL = r"""server.set(b"odd \xff\r\n", b"\x00\xfe", exat=4000000000)
+server.xadd("stream", {"a": 1})
+server.xgroup_create("stream", "readers", 0)
+last.mset({f"key{number}": number for number in range(20000)})
+server.function_load("#!lua name=mine\nredis.register_function('seven', function() return 7 end)")
+try:
+    [server.set(f"big{number}", os.urandom(100000)) for number in range(1000)]
+except redis.OutOfMemoryError:
+    print("full")"""
+READ = r"""print(server.get(b"odd \xff\r\n"), server.expiretime(b"odd \xff\r\n"), server.xinfo_groups("stream"))
+print(last.dbsize(), server.function_list(), len(server.keys("big*")))
+print(server.get("after"), server.info()["maxmemory"])"""
+
+
+def test_a_full_valkey_is_restored_and_the_restore_can_be_undone(site: Site, jobs: httpx.Client) -> None:
+    def restore(to: str) -> str:
+        return freehold("restore", f"--valkey={WEB}", f"--to={to}", "--confirm=lab", seconds=LONG_SECONDS)
+
+    try:
+        assert inside(site, WEB, EVERY_KIND + FILL) == "full"
+        before = inside(site, WEB, EVERY_KIND + READ)
+        assert "valkey (buckets) is done" in freehold("backup", seconds=LONG_SECONDS)
+        then = time.strftime("%Y-%m-%d %H:%M:%S")
+        inside(site, WEB, EVERY_KIND + "server.flushall(), server.function_flush(), server.set('after', 1)")
+        with pytest.raises(AssertionError, match="No backup of the Valkey"):
+            restore("2020-01-01 00:00")
+        with pytest.raises(AssertionError, match="must be the name"):
+            freehold("restore", f"--valkey={WEB}", f"--to={then}")
+        printed = restore(then)
+        assert inside(site, WEB, EVERY_KIND + READ) == before
+        restore(printed.split('"')[-2])
+        assert (command(site, "GET", "after"), command(site, "EXISTS", "stream")) == ("b'1'", "0")
+    finally:
+        # Celery's workers do not declare their queues again.
+        command(site, "FLUSHALL")
+        site.ask_all(site.groups["app"], f"sudo systemctl restart svc-{WORKER}@1")
+    works(jobs)
+
+
 def test_a_drain_moves_the_primary_and_loses_no_write(site: Site, jobs: httpx.Client) -> None:
     host = primary(site)
     with asked(site, "POST", "/jobs/keys/drain{}", "") as writes:

@@ -1,7 +1,7 @@
 ---
 __backup_packages: [ca-certificates, curl, etcd-client, pgbackrest, rclone, zstd]
 __backup_program: /usr/local/sbin/freehold-backup
-__backup_modules: [__init__, __main__, files, host, instance, repository, restores, schedule, upgrades]
+__backup_modules: [__init__, __main__, files, host, instance, repository, restores, schedule, upgrades, valkeys]
 __backup_dir: /etc/freehold/backup
 __backup_state: /var/lib/freehold-backup
 __backup_queues: /var/lib/postgresql/wal-queues
@@ -44,6 +44,14 @@ __backup_settings:
   scope: "{{ patroni_scope | default('freehold') }}"
   etcd: "{{ __backup_etcd if __backup_has_database else {} }}"
   rabbitmq: "{{ __backup_rabbitmq if __backup_has_database else {} }}"
+  valkey: "{{ __backup_valkey if __backup_valkeys else {} }}"
+# A Valkey that evicts keys is a cache.
+__backup_valkeys: "{{ topology_own_valkeys | rejectattr('evict') if __backup_has_database else [] }}"
+__backup_valkey:
+  ports: "{{ __backup_valkeys | items2dict('name', 'port') }}"
+  addresses: "{{ topology_valkey_hosts | map('extract', topology_addresses) }}"
+  password: "{{ valkey_admin_password }}"
+  ca: "{{ topology_ca_file }}"
 __backup_etcd:
   urls: >-
     {{ groups['etcd'] | sort | map('extract', topology_addresses)

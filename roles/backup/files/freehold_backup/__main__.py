@@ -10,7 +10,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 
-from . import files, repository, restores, schedule, upgrades
+from . import files, repository, restores, schedule, upgrades, valkeys
 from .host import OFFSITE, RECOVERING, BackupError, pgbackrest, primary_timeline, rclone_for_operator, settings
 from .instance import Instance
 
@@ -61,6 +61,7 @@ def main() -> int | str:
     commands: dict[str, Callable[[], object]] = {
         "create": _create,
         "list": _list,
+        "is-primary": lambda: bool(primary_timeline()),
         "back-up": lambda: schedule.back_up(only_due=given.timer),
         "test": lambda: restores.test(only_due=given.timer),
         "flush": restores.flush,
@@ -70,6 +71,7 @@ def main() -> int | str:
         "restore-fetch": lambda: restores.to_time("restored", given.to, places),
         "restore-set-aside": restores.set_aside,
         "restore-go-live": restores.go_live,
+        "restore-valkey": lambda: valkeys.restore(given.name, given.to, places),
         "remove-old": restores.remove_old,
         "upgrade-wait": upgrades.wait_for_wal,
         "upgrade-abandon": upgrades.drop_wal,
@@ -78,6 +80,7 @@ def main() -> int | str:
         "recover-database": restores.recover,
         "recover-platform": files.recover_platform,
         "recover-objects": files.recover_objects,
+        "recover-valkey": valkeys.recover,
         "recover-images": files.recover_images,
         "recover-end": lambda: RECOVERING.unlink(missing_ok=True),
     }
@@ -86,6 +89,7 @@ def main() -> int | str:
     parser.add_argument("command", choices=commands)
     parser.add_argument("--timer", action="store_true", help="do only what is due, and print lines for the journal")
     parser.add_argument("--to", type=float, default=0, help="time to restore, in seconds since 1970")
+    parser.add_argument("--name", default="", help="the Valkey to restore")
     parser.add_argument("--place", choices=["", *settings()["places"]], help="restore only from this place")
     try:
         if sys.argv[1:2] == ["rclone"]:

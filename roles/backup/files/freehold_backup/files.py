@@ -12,13 +12,15 @@ from tempfile import TemporaryDirectory
 from .host import CONFIG, OFFSITE, STATE, BackupError, names, rclone, run, settings
 
 REGISTRY = Path("/var/lib/docker-registry")
+STAMP = "%Y%m%dT%H%M%SZ"
 CONTROLLER = STATE / "controller"
 # The rest of RabbitMQ's export describes the old cluster itself.
 DEFINITIONS = ("vhosts", "users", "permissions", "policies", "queues", "exchanges", "bindings")
 
 
-def _stamp(days_ago: int = 0) -> str:
-    return time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(time.time() - days_ago * 86400))
+def stamp(days_ago: int = 0) -> str:
+    """Return a time as a name that sorts by it."""
+    return time.strftime(STAMP, time.gmtime(time.time() - days_ago * 86400))
 
 
 def _on_any(commands: list[list[object]], stdin: str = "", **env: str) -> str:
@@ -46,22 +48,22 @@ def _definitions(*options: object) -> str:
     return _on_any([[*curl, *options, url] for url in brokers["urls"]], f"Authorization: Basic {login}")
 
 
-def _add(file: Path, folder: str, suffix: str) -> None:
+def add(file: Path, folder: str, suffix: str) -> None:
     """Add a file to a folder of versions, and delete those that have expired. It gets its name once it is complete."""
     rclone("copyto", "--ignore-times", file, f"{folder}-upload")
-    rclone("moveto", f"{folder}-upload", f"{folder}/{_stamp()}{suffix}")
+    rclone("moveto", f"{folder}-upload", f"{folder}/{stamp()}{suffix}")
     for name in _expired(folder):
         rclone("deletefile", f"{folder}/{name}")
 
 
 def _expired(folder: str) -> list[str]:
-    return [name for name in names(folder) if name < _stamp(settings()["keep_days"])]
+    return [name for name in names(folder) if name < stamp(settings()["keep_days"])]
 
 
 def back_up_platform(place: str) -> None:
     """Back up etcd, RabbitMQ's definitions and the controller's state."""
     # The controller has encrypted it with a key that hosts do not have.
-    _add(CONTROLLER, f"{place}-plain:controller", "")
+    add(CONTROLLER, f"{place}-plain:controller", "")
     with TemporaryDirectory(dir=STATE) as temporary:
         folder, archive = Path(temporary, "platform"), Path(temporary, "platform.tar.gz")
         folder.mkdir()
@@ -72,7 +74,7 @@ def back_up_platform(place: str) -> None:
             _definitions("--output", folder / "rabbitmq.json")
         with tarfile.open(archive, "w:gz") as packed:
             packed.add(folder, ".")
-        _add(archive, f"{place}:platform", ".tar.gz")
+        add(archive, f"{place}:platform", ".tar.gz")
 
 
 def recover_platform() -> None:
@@ -96,7 +98,7 @@ def back_up_objects(place: str) -> None:
     """Mirror the buckets, and keep what was deleted or replaced since the last time. One failure stops no other."""
     errors = []
     for name in settings()["buckets"]:
-        kept = f"--backup-dir={place}:replaced/{_stamp()}/{name}"
+        kept = f"--backup-dir={place}:replaced/{stamp()}/{name}"
         try:
             rclone("sync", kept, f"bucket-{name}:{name}", f"{place}:objects/{name}")
         except BackupError as error:

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 
-from . import files, repository
+from . import files, repository, valkeys
 from .host import OFFSITE, RECOVERING, STATE, BackupError, locked, primary_timeline, settings
 from .instance import live
 
@@ -18,6 +18,7 @@ TEST = "test"
 PARTS: dict[str, Callable[[str], None]] = {
     "database": repository.back_up,
     "platform": files.back_up_platform,
+    "valkey": valkeys.back_up,
     "objects": files.back_up_objects,
     "images": files.back_up_images,
 }
@@ -26,6 +27,7 @@ PARTS: dict[str, Callable[[str], None]] = {
 def expected() -> list[tuple[str, str]]:
     """Return each part with each place that this host may have to take care of."""
     parts = ["database", "platform", "objects", TEST] if settings()["has_database"] else []
+    parts += ["valkey"] if settings()["valkey"] else []
     parts += ["images"] if settings()["has_registry"] else []
     only_offsite = ("objects", "images")
     return [(p, place) for place in settings()["places"] for p in parts if place == OFFSITE or p not in only_offsite]
