@@ -3,6 +3,7 @@
 # These are the defaults of the role sample_shop, so an inventory can override each of them.
 sample_shop_enabled: true
 sample_shop_encryption: local
+sample_shop_receipts: false
 
 topology_order_services:
   - name: orders-api
@@ -28,7 +29,9 @@ topology_order_services:
       - orders_hmac_key
       - orders_field_key
       - orders_oidc_client_secret
-    needs: "{{ {} if sample_shop_encryption == 'local' else {'encryption': {'name': 'orders'}} }}"
+    needs: >-
+      {{ ({} if sample_shop_encryption == 'local' else {'encryption': {'name': 'orders'}})
+         | combine(sample_shop_receipts_task.needs if sample_shop_receipts | bool else {}) }}
     egress: [identity, names, postgres, rabbitmq, traces, valkey]
     pre_deploy: [orders, migrate]
     pre_deploy_secrets: [orders_owner_database_password]
@@ -87,9 +90,24 @@ topology_order_services:
       metrics: [{name: cpu, target: 0.7}]
       up: {window_seconds: 30}
 
+sample_shop_receipts_task:
+  name: orders-receipts
+  kind: task
+  task: {cron: "* * * * *", timeout_seconds: 120, retries: 1}
+  image: "{{ topology_service_images.orders | default('') }}"
+  archive: "{{ topology_orders_archive }}"
+  command: [orders, receipts]
+  memory_mb: 128
+  settings: "{{ topology_orders_settings }}"
+  secrets: [orders_database_password]
+  needs: {bucket: {name: receipts}}
+  egress: [postgres]
+
 # What the roles create for it, by the variable that each list is for.
 sample_shop_application:
   services: "{{ topology_order_services }}"
+  # Also for an inventory that sets `services` itself.
+  more_services: "{{ [sample_shop_receipts_task] if sample_shop_receipts | bool else [] }}"
   # Relative to the folder roles.
   prometheus_rule_files: [sample_shop/files/orders.yml, sample_shop/files/slo.yml]
   grafana_dashboard_files:

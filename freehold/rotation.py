@@ -131,7 +131,7 @@ def _plan(inventory: str, vault: Vault) -> tuple[dict[str, dict[str, str]], dict
         one = {"old": str(hosts[0][name]), "new": new[name], "way": way}
         if not (is_in_vault(name) and is_in_vault((OTHERS | EARLIER).get(name, name))):
             kept[name] = f"its value is not written in {paths.short(vault.file)}"
-        elif own := [user for user in users if user not in up.ORDER_SERVICES]:
+        elif own := [user for user in users if user not in (*up.ORDER_SERVICES, up.RECEIPTS)]:
             kept[name] = f"your service {own[0]} uses it"
         elif way == "spare" and users and not _logs_in_as_spare(inventory, services, name, one):
             kept[name] = f"your settings of {users[0]} have a fixed user name"

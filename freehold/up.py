@@ -26,6 +26,7 @@ from freehold.token import avoids_proxy
 LAB_INVENTORY = "lab"
 VAGRANT_INVENTORY = "vagrant"
 ORDER_SERVICES = ("orders-api", "orders-worker")
+RECEIPTS = "orders-receipts"
 # A new Prometheus needs some time until it has evaluated its rules.
 HEALTHY_SECONDS = 120
 
@@ -60,6 +61,12 @@ class Run:
         services = next(iter(playbooks.variables(self.inventory, "app", "services").values()))["services"]
         # The inventory is validated later, with better messages.
         return any(isinstance(service, dict) and service.get("name") in ORDER_SERVICES for service in services or [])
+
+    @cached_property
+    def shop_services(self) -> list[str]:
+        """Return the services that run the shop's image."""
+        found = next(iter(playbooks.variables(self.inventory, "app[0]", "topology_services").values()))
+        return [one["name"] for one in found["topology_services"] if one["name"] in (*ORDER_SERVICES, RECEIPTS)]
 
     @property
     def deploys_shop(self) -> bool:
@@ -160,7 +167,7 @@ def _site(run: Run, current: Phase) -> None:
         # Recorded before the services get their first image, so that an interrupted run still knows which one it was.
         shutil.copyfile(run.state / "images.json", deployed)
     # Until the deploy: an image may not know the settings of the next one.
-    deploying = list(ORDER_SERVICES) if run.deploys_shop and _images(run, "images") != _images(run, "deployed") else []
+    deploying = [*run.shop_services] if run.deploys_shop and _images(run, "images") != _images(run, "deployed") else []
     run.deploys = [] if run.recovers else changed_images.due(run.inventory)
     deploying += [name for deploy in run.deploys for name in deploy.services]
     more = ("-e", json.dumps({"service_deploying": deploying})) if deploying else ()
@@ -181,7 +188,7 @@ def _deploy(run: Run, current: Phase) -> None:
     if _images(run, "deployed") == built:
         current.text = "nothing new"
         return
-    services = {"service": ",".join(ORDER_SERVICES), "image": built["orders"]}
+    services = {"service": ",".join(run.shop_services), "image": built["orders"]}
     services["archive"] = str(run.state / "artifacts" / "orders.tar")
     playbooks.run("deploy", run.inventory, current, run.log("deploy"), "-e", json.dumps(services))
     deployed.write_text(json.dumps(built) + "\n")

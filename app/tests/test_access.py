@@ -76,6 +76,7 @@ ROUTES = {
     ("POST", "/v1/orders/{order_id}/shipment"): Row(Access.OPERATOR, 409),
     ("POST", "/v1/orders/{order_id}/delivery"): Row(Access.OPERATOR, 409),
     ("GET", "/v1/accounts/{account}"): Row(EITHER),
+    ("GET", "/v1/orders/{order_id}/receipt"): Row(EITHER, 404),
     ("GET", "/v1/accounts/{account}/statement"): Row(EITHER),
     ("GET", "/v1/orders/{order_id}/events"): Row(EITHER),
     ("GET", "/v1/events"): Row(EITHER),

@@ -20,9 +20,12 @@ def with_defaults(service: dict[str, Any]) -> dict[str, Any]:
     return with_runner({"kind": "web" if routes else "worker", **optional, **given, "routes": routes})
 
 
-def with_compose(services: list[Any], projects: dict[str, list[dict[str, Any]]]) -> list[Any]:
-    """Return the entries of `services`, and those of Compose projects."""
-    return [*services, *(entry for entries in projects.values() for entry in entries)]
+def with_compose(
+    services: list[Any], projects: dict[str, list[dict[str, Any]]], application: dict[str, Any]
+) -> list[Any]:
+    """Return the entries of `services`, those of Compose projects, and the optional ones of the application."""
+    more = application.get("more_services", [])
+    return [*services, *more, *(entry for entries in projects.values() for entry in entries)]
 
 
 class FilterModule:

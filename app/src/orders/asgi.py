@@ -33,7 +33,9 @@ from orders.ordering.controller import MOST_BYTES, OrderController
 from orders.ordering.identity import Identities
 from orders.ordering.publisher import Publisher
 from orders.ordering.service import Orders
+from orders.receipts.controller import ReceiptController
 from orders.settings import Settings
+from orders.stores.bucket import optional_bucket
 from orders.stores.cache import Hints
 from orders.stores.encryption import sealer
 from orders.stores.postgres import Database
@@ -84,6 +86,7 @@ def create_app(settings: Settings | None = None) -> Instrument:
     profiles = Profiles(database, seals)
     targets = Targets(settings.webhooks())
     hub = Hub(settings)
+    bucket = optional_bucket()
 
     @asynccontextmanager
     async def connections(_app: Litestar) -> AsyncIterator[None]:
@@ -99,6 +102,8 @@ def create_app(settings: Settings | None = None) -> Instrument:
         targets.close()
         if sessions:
             await sessions.stop()
+        if bucket:
+            await bucket.stop()
         await publisher.stop()
         await keys.stop()
         await hints.stop()
@@ -116,6 +121,8 @@ def create_app(settings: Settings | None = None) -> Instrument:
         "publisher": publisher,
         "database": database,
         "keys": keys,
+        "identities": identities,
+        "bucket": bucket,
     }
     app = Litestar(
         route_handlers=[
@@ -128,6 +135,7 @@ def create_app(settings: Settings | None = None) -> Instrument:
                 OrderController,
                 PageController,
                 ProfileController,
+                ReceiptController,
                 WebhookController,
             ),
             *(livez, readyz, figures),

@@ -83,6 +83,12 @@ def _partitions(settings: Settings, arguments: argparse.Namespace) -> None:
         sys.exit(1)
 
 
+def _receipts(settings: Settings, _arguments: argparse.Namespace) -> None:
+    from orders.receipts.task import write_due  # noqa: PLC0415  (as above)
+
+    print(f"wrote {asyncio.run(write_due(settings))} receipts")
+
+
 def _check(settings: Settings, arguments: argparse.Namespace) -> None:
     from orders.operations.check import run  # noqa: PLC0415
 
@@ -131,6 +137,7 @@ def main() -> None:
     worker = commands.add_parser("worker", help="process orders, publish events, send webhooks")
     worker.set_defaults(run=_work)
     commands.add_parser("migrate", help="update the database schema").set_defaults(run=_migrate)
+    commands.add_parser("receipts", help="write the receipts of new orders").set_defaults(run=_receipts)
     seeding = commands.add_parser("seed", help="create sample products and customers; existing ones stay as they are")
     seeding.add_argument("--products", type=int, default=0, help="number of products: P-00001 and so on")
     seeding.add_argument("--customers", type=int, default=0, help="number of customers: c-00001 and so on")

@@ -15,6 +15,12 @@ argument_specs:
           C(both) writes with the first and reads with both; use it between the two (app/docs/operations.md).
         type: str
         choices: [local, both, platform]
+      sample_shop_receipts:
+        description: Whether a task writes a PDF receipt for each settled order (app/docs/operations.md).
+        type: bool
+      sample_shop_receipts_task:
+        description: The entry of this task, with the keys of C(services).
+        type: dict
       sample_shop_application:
         description: What the roles create for the sample shop, by the variable that each list is for.
         type: dict

@@ -296,7 +296,7 @@ topology_services: >-
   {{ [{'archive': '', 'hosts': 'app', 'replicas': 1, 'port': 0, 'health': '', 'metrics': '',
        'drain_seconds': 10, 'memory_mb': 256, 'cpus': 1.0, 'settings': {}, 'secrets': [], 'egress': [],
        'command': [], 'pre_deploy': [], 'pre_deploy_secrets': [], 'routes': [], 'scaling': {}}]
-     | product(services | freehold.platform.with_compose(topology_compose_services)
+     | product(services | freehold.platform.with_compose(topology_compose_services, topology_application)
      | freehold.platform.numbered(topology_state_dir))
      | map('combine') | map('freehold.platform.settings_as_written')
      | map('freehold.platform.with_defaults') | map('freehold.platform.with_needs')
@@ -305,7 +305,7 @@ topology_services: >-
 external: {}
 # The databases, queues, buckets and clients that `needs` ask for, without passwords.
 topology_needs: >-
-  {{ services | freehold.platform.with_compose(topology_compose_services)
+  {{ services | freehold.platform.with_compose(topology_compose_services, topology_application)
      | freehold.platform.numbered(topology_state_dir)
      | freehold.platform.all_needs(topology_url, external) }}
 # The Valkeys that services have for themselves, and the hosts that each have a copy of all of them.

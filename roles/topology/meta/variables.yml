@@ -747,7 +747,7 @@ argument_specs:
           {{ [{'archive': '', 'hosts': 'app', 'replicas': 1, 'port': 0, 'health': '', 'metrics': '',
                'drain_seconds': 10, 'memory_mb': 256, 'cpus': 1.0, 'settings': {}, 'secrets': [], 'egress': [],
                'command': [], 'pre_deploy': [], 'pre_deploy_secrets': [], 'routes': [], 'scaling': {}}]
-             | product(services | freehold.platform.with_compose(topology_compose_services)
+             | product(services | freehold.platform.with_compose(topology_compose_services, topology_application)
              | freehold.platform.numbered(topology_state_dir))
              | map('combine') | map('freehold.platform.settings_as_written')
              | map('freehold.platform.with_defaults') | map('freehold.platform.with_needs')
@@ -762,7 +762,7 @@ argument_specs:
         description: The databases, queues, buckets and clients that services need, for roles to read.
         type: dict
         default: >-
-          {{ services | freehold.platform.with_compose(topology_compose_services)
+          {{ services | freehold.platform.with_compose(topology_compose_services, topology_application)
              | freehold.platform.numbered(topology_state_dir)
              | freehold.platform.all_needs(topology_url, external) }}
       topology_own_valkeys:
