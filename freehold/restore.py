@@ -95,9 +95,10 @@ def valkey(inventory: str, name: str, to: float, place: str, confirm: str) -> No
             answers, errors = backups.ask([host], "restore-valkey", f"--name={name}", f"--to={to}", f"--place={place}")
         if errors:
             raise UserError("\n".join(errors))
+    place = answers[host].pop("place")
     times = {key: local(datetime.fromisoformat(text).timestamp()) for key, text in answers[host].items()}
     print(f"The Valkey {name} has its keys of {times['restored']}.")
-    print(f'To undo this within a day, restore it to "{times["replaced"]}".')
+    print(f'To undo this within a day, restore it from {place} to "{times["replaced"]}".')
 
 
 def remove(inventory: str, what: str, confirm: str) -> None:

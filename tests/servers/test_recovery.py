@@ -160,6 +160,9 @@ def test_the_sheet_and_the_second_place_are_enough(tmp_path: Path) -> None:
     assert "Backups are complete" in printed
     assert before - stored(lab, servers[1]) == set()
     assert in_service(lab, servers[1], READ) == "kept"
+    in_service(lab, servers[1], "store.set('later', 1)")
+    lab.ssh(servers[0].address, "sudo freehold-backup recover-valkey")
+    assert in_service(lab, servers[1], "print(store.get('later'))") == "1", "a second attempt must keep new keys"
     assert json.loads(new.run("make -s history JSON=1")) == history
     assert (new.clone / ".state/production/pki/ca.crt").read_text() == authority
     with closing(buckets.client(buckets.exported(new.run("make -s bucket BUCKET=pictures")))) as s3:

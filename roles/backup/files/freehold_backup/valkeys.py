@@ -12,7 +12,7 @@ from tempfile import TemporaryDirectory
 from typing import Any
 
 from . import files
-from .host import OFFSITE, BackupError, locked, names, rclone, run, settings
+from .host import OFFSITE, STATE, BackupError, locked, names, rclone, run, settings
 
 # Hosts have this package only if a service has a Valkey.
 with suppress(ImportError):
@@ -22,6 +22,8 @@ SUFFIX = ".rdb"
 # /tmp is in memory.
 SCRATCH = "/var/tmp"  # noqa: S108  (only the parent of private folders)
 _BATCH, _SECONDS = 200, 60
+# Until every host proxy has noticed that a server fails its checks.
+_NOTICE_SECONDS = 3
 
 
 def _connect(address: str, port: int, database: int = 0) -> redis.Redis:
@@ -113,26 +115,41 @@ def _copy(source: redis.Redis, target: redis.Redis) -> None:
         writing.execute()
 
 
-def _replace(name: str, socket: str) -> None:
-    """Replace all keys and functions of a Valkey with those of the server at a socket."""
-    address = _primary(name)
+@contextmanager
+def _alone(server: redis.Redis, limit: int) -> Iterator[None]:
+    """Keep the service away, whose writes would be overwritten. The host proxies let its clients wait."""
     try:
-        with redis.Redis(unix_socket_path=socket) as source, _connect(*address) as target:
-            # A Valkey that was full must fit again, next to the buffers of this connection.
-            limit = int(target.config_get("maxmemory")["maxmemory"])
+        server.execute_command("ACL SETUSER proxy off")
+        time.sleep(_NOTICE_SECONDS)
+        server.client_kill_filter(user="default")
+        # A Valkey that was full must fit again, next to the buffers of this connection.
+        server.config_set("maxmemory", 0)
+        yield
+    finally:
+        server.config_set("maxmemory", limit)
+        server.execute_command("ACL SETUSER proxy on")
+
+
+def _replace(name: str, snapshot: str, places: list[str]) -> str:
+    """Replace all keys and functions of a Valkey. Save them to places first, and return a time that leads to them."""
+    address, limit, saved = _primary(name), settings()["valkey"]["memory_mb"][name] << 20, ""
+    try:
+        with _served(snapshot) as socket, redis.Redis(unix_socket_path=socket) as source, _connect(*address) as target:
             if (needed := source.info("memory")["used_memory_dataset"]) > limit * 1.25:
                 raise BackupError(f"The snapshot has {needed >> 20} MB. Raise `memory_mb` of the Valkey {name} first.")
-            target.config_set("maxmemory", 0)
-            try:
+            with _alone(target, limit):
+                for place in places:
+                    _save(name, place)
+                    saved = time.strftime("%Y-%m-%d %H:%M:%S+00:00", time.gmtime())
                 target.flushall()
                 target.function_restore(source.function_dump(), "FLUSH")
                 for number in (int(one.removeprefix("db")) for one in source.info("keyspace")):
                     with redis.Redis(unix_socket_path=socket, db=number) as old, _connect(*address, number) as new:
                         _copy(old, new)
-            finally:
-                target.config_set("maxmemory", limit)
     except redis.RedisError as error:
-        raise BackupError(f"The Valkey {name} is not restored completely ({error}). Run the command again.") from None
+        earlier = f' Its earlier keys are in the backup of "{saved}" in {places[0]}.' if saved else ""
+        raise BackupError(f"The Valkey {name} is not restored ({error}). Run the command again.{earlier}") from None
+    return saved
 
 
 def _newest(name: str, places: list[str], to: float) -> str:
@@ -148,19 +165,19 @@ def _newest(name: str, places: list[str], to: float) -> str:
 
 
 def restore(name: str, to: float, places: list[str]) -> dict[str, str]:
-    """Return the times of the `restored` snapshot, and of the one that has the `replaced` keys."""
+    """Return the times of the `restored` snapshot, and of the one that has the `replaced` keys, and their `place`."""
     if name not in (known := settings()["valkey"].get("ports", {})):
         raise BackupError(f"The Valkey {name} is not backed up. These are: {', '.join(known) or 'none'}.")
-    with locked("backup"), _served(snapshot := _newest(name, places, to)) as socket:
-        _save(name, place := snapshot.partition(":")[0])
-        replaced = _newest(name, [place], time.time())
-        _replace(name, socket)
-    return {"restored": Path(snapshot).stem, "replaced": Path(replaced).stem}
+    with locked("backup"):
+        snapshot = _newest(name, places, to)
+        place = snapshot.partition(":")[0]
+        return {"restored": Path(snapshot).stem, "replaced": _replace(name, snapshot, [place]), "place": place}
 
 
 def recover() -> None:
-    """Fill each Valkey from the second place."""
+    """Fill each Valkey from the second place, once: before a second attempt, its service may have run."""
     for name in settings()["valkey"].get("ports", {}):
-        if versions := names(folder := f"{OFFSITE}:valkey/{name}/snapshots"):
-            with _served(f"{folder}/{versions[-1]}") as socket:
-                _replace(name, socket)
+        done, folder = STATE / f"recovered-valkey-{name}", f"{OFFSITE}:valkey/{name}/snapshots"
+        if not done.exists() and (versions := names(folder)):
+            _replace(name, f"{folder}/{versions[-1]}", [])
+            done.touch()
