@@ -115,7 +115,6 @@ def in_service(lab: Lab, server: HostSpec, line: str) -> str:
 def test_the_sheet_and_the_second_place_are_enough(tmp_path: Path) -> None:
     lab = Lab(lab_name())
     lab.prepare()
-    openbao.provide()
     old, servers = Controller(lab, tmp_path / "old"), rent(lab, "old", range(17, 20), image="")
     hosts = ",".join(server.address for server in servers)
     old.run(f".venv/bin/freehold init --hosts {hosts} --user admin --domain none --vip {lab.prefix}.30 --alerts none")
@@ -123,7 +122,11 @@ def test_the_sheet_and_the_second_place_are_enough(tmp_path: Path) -> None:
     file = inventory / "hosts.yml"
     file.write_text(re.sub(r"memory_mb: \d+", f"memory_mb: {MEMORY_MB}", file.read_text()))
     more = {"ansible_ssh_common_args": old.ssh, "backup_offsite": second_place(lab, old.folder / "key")}
-    own = {"services": "{{ topology_order_services + [keeper] }}", "keeper": SERVICE}
+    own = {
+        "services": "{{ topology_order_services + [keeper] }}",
+        "keeper": SERVICE,
+        "openbao_program": openbao.program(),
+    }
     (inventory / "group_vars/all/more.yml").write_text(yaml.safe_dump({**more, **own}))
     order = next(line for line in old.run("make up").splitlines() if line.strip().startswith("curl "))
 

@@ -34,7 +34,6 @@ CUT_SECONDS = 20
 @pytest.fixture(scope="module")
 def added(site: Site, tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, object]]:
     """Add a service with a key, let the shop read with one, and return the variables for that."""
-    openbao.provide()
     archive, program = tmp_path_factory.mktemp(NAME) / "image.tar", Path(__file__).with_name("encryption_program.py")
     digest = images.variant(site.lab.state / "artifacts/orders.tar", archive, NAME, {"opt/program.py": program})
     entry = {
@@ -48,7 +47,11 @@ def added(site: Site, tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict
         "routes": [{"path": PAGE, "timeout_ms": 10000, "retries": 3}],
         "needs": {"encryption": {}},
     }
-    variables: dict[str, object] = {"services": "{{ topology_order_services + [cards] }}", NAME: entry}
+    variables: dict[str, object] = {
+        "services": "{{ topology_order_services + [cards] }}",
+        NAME: entry,
+        "openbao_program": openbao.program(),
+    }
     try:
         apply(site, variables, "both")
         with people.browser(site) as browser:

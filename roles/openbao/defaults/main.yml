@@ -1,3 +1,5 @@
 ---
+openbao_program: ""
+
 openbao_secret: ""
 openbao_secrets_previous: []

@@ -6,6 +6,11 @@ argument_specs:
       - Runs on the hosts of the group C(identity), behind the host proxy, while a service needs C(encryption).
       - Each server gets the same keys from its configuration, and stores nothing (docs/decisions/0048-encryption.md).
     options:
+      openbao_program:
+        description: >-
+          The file C(bao) on the controller, for hosts that lack it. If empty, it is downloaded from OpenBao's makers.
+        type: str
+        default: ""
       openbao_secret:
         description: >-
           Secret from which the newest version of each key is derived. Without it, encrypted data is lost.
