@@ -5,6 +5,23 @@
 - name: Wait for other operators
   import_playbook: turn.yml
 
+- name: Refuse a vault that lacks keys of services
+  hosts: identity
+  become: true
+  any_errors_fatal: true
+  ignore_unreachable: true
+  gather_facts: false
+  tasks:
+    - name: Read which keys the host has used
+      ansible.builtin.setup:
+        gather_subset: ["!all", "!min", local]
+
+    - name: Compare them with the vault
+      ansible.builtin.include_role:
+        name: openbao
+        tasks_from: preflight.yml
+      when: ansible_facts['ansible_local']['openbao'] is defined
+
 - name: Prepare a backup
   hosts: postgres
   become: true

@@ -160,6 +160,12 @@
       ansible.builtin.include_role: {name: haproxy, tasks_from: spare}
       when: not downtime | default(false) | bool
 
+    - name: Check that encryption does not depend on this host alone
+      ansible.builtin.include_role: {name: openbao, tasks_from: spare}
+      when:
+        - not downtime | default(false) | bool
+        - "'identity' in group_names and topology_needs.used_by.encryption | length > 0"
+
     - name: Download the packages
       freehold.platform.host_update:
         state: prepared

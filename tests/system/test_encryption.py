@@ -17,6 +17,8 @@ import httpx
 import pytest
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
+from freehold import up
+from freehold.progress import CommandError
 from freehold.vault import Vault
 from tests.support import deploys, faults, health, images, openbao, people
 from tests.support.commands import freehold
@@ -210,6 +212,19 @@ def test_a_vault_that_lacks_a_used_secret_is_refused(site: Site) -> None:
     assert "Encrypted data would be unreadable" in " ".join(printed.split())
     assert decrypted(site, stored) == TEXT
     assert converge() == set()
+
+
+def test_such_a_vault_is_not_backed_up(site: Site) -> None:
+    with pytest.raises(CommandError, match="unreadable"):
+        up.play(site.inventory, "backup", variables={"openbao_secret": ""})
+    freehold("backup", seconds=900)
+
+
+def test_the_last_server_is_not_drained(site: Site) -> None:
+    last, *others = site.groups["identity"]
+    with stopped(site, others), pytest.raises(AssertionError, match=r"(?i)openbao"):
+        freehold("drain", last, seconds=900)
+    assert decrypted(site, encrypted(site)) == TEXT
 
 
 def test_the_keys_leave_the_hosts_when_no_service_needs_one(site: Site) -> None:

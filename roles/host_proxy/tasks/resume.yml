@@ -3,5 +3,7 @@
   freehold.platform.host_traffic:
     state: serving
     socket: "{{ __host_proxy_socket }}"
-    awaited: "{{ __host_proxy_host_services | map(attribute='name') }}"
+    awaited: >-
+      {{ __host_proxy_host_services | map(attribute='name')
+         + (['platform_encryption'] if __host_proxy_encrypts else []) }}
     timeout: 300

@@ -35,7 +35,7 @@ __openbao_rules:
     msg: >-
       openbao_secret and its previous values must have at least 20 characters, because a service needs `encryption`.
       In the lab `make up` generates it; elsewhere set it in inventories/NAME/group_vars/all/vault.yml.
-  - that: not __openbao_is_needed or __openbao_fingerprints[:__openbao_known | length] == __openbao_known
+  - that: __openbao_fingerprints[:__openbao_known | length] == __openbao_known
     msg: >-
       openbao_secret and openbao_secrets_previous lack a value that {{ inventory_hostname }} has used, or have another
       order. Encrypted data would be unreadable. Use the current vault (docs/how-to/encryption.md#replace-the-keys).
