@@ -21,12 +21,13 @@ argument_specs:
       prometheus_probes:
         description: >-
           URLs that each of these hosts requests as a user would. They must answer with a success status within 5 s.
+          The default is the route C(/), or a page of Keycloak if no service has that route.
         type: list
         elements: str
         default: >-
-          {{ [topology_url ~ '/'] if topology_url | urlsplit('hostname')
-             and '/' in topology_services | map(attribute='routes') | flatten | map(attribute='path', default='')
-             else [] }}
+          {{ [] if not topology_url | urlsplit('hostname') else [topology_url ~ '/']
+             if '/' in topology_services | map(attribute='routes') | flatten | map(attribute='path', default='')
+             else [topology_issuer ~ '/.well-known/openid-configuration'] }}
       prometheus_grafana_url:
         description: >-
           Base URL of the dashboards to which alerts link. If it is empty, alerts only have the dashboard's path.
