@@ -175,4 +175,4 @@ def test_the_shops_secrets_are_needed_only_with_the_shop(inventory: Inventory) -
     inventory.everywhere["sample_shop_enabled"] = False
     assert inventory.judge() == (0, "")
     inventory.everywhere["services"] = "{{ topology_order_services }}"
-    assert "Remove topology_order_services from `services`" in inventory.judge()[1]
+    assert "Remove its entries from `services`" in inventory.judge()[1]

@@ -39,6 +39,8 @@ def test_the_wheel_has_every_role_plugin_and_playbook(wheel: Path) -> None:
         for name in tracked("roles", "ansible/*.yml", "ansible/tasks", "ansible/plugins")
         if "/molecule/" not in name and not name.startswith("ansible/collections/")
     }
+    for link in [name for name in wanted if (paths.HOME / name).is_dir()]:
+        wanted ^= {link, *(f"{link}/{file.name}" for file in (paths.HOME / link).iterdir())}
     assert wanted
     assert {f"{PLATFORM}/{name}" for name in wanted} - names == set()
     assert [name for name in names if "/molecule/" in name or name.endswith((".pyc", "vault.yml"))] == []

@@ -27,6 +27,11 @@ __base_rules:
   # Here, because the roles that create what services need come before the role service.
   - that: topology_needs.problems | length == 0
     msg: "services: {{ topology_needs.problems | join('. ') }}."
+  - that: sample_shop_enabled | bool
+      or not services | selectattr('name', 'in', sample_shop_application.services | map(attribute='name'))
+    msg: >-
+      sample_shop_enabled is false, but `services` has the sample shop, which cannot run without its database and
+      queues. Remove its entries from `services`.
   - that: needs_secret | default('') | string | length > 0
       or not (topology_needs.databases or topology_needs.vhosts or topology_needs.clients
               or topology_needs.used_by.valkey or topology_needs.used_by.encryption)
