@@ -76,7 +76,10 @@ def test_an_alert_was_seen_to_fire_and_not_to_fire(name: str) -> None:
 def test_every_rule_file_is_rolled_out() -> None:
     """A file that the role does not name would be tested and never run."""
     named = yaml.safe_load((ROOT / "roles/prometheus/vars/main.yml").read_text())["__prometheus_rule_files"]
-    assert sorted(named) == [path.stem for path in RULES]
+    shop = yaml.safe_load((ROOT / "app/platform.yml").read_text())["sample_shop_application"]["prometheus_rule_files"]
+    assert (
+        sorted(paths.ROLES / one for one in [*shop, *(f"prometheus/files/rules/{name}.yml" for name in named)]) == RULES
+    )
 
 
 @pytest.mark.parametrize("page", sorted(path.name for path in RUNBOOKS.glob("*.md")))

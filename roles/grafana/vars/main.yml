@@ -53,7 +53,8 @@ __grafana_dashboard_files: >-
 
 __grafana_rules:
   - that: grafana_dashboard_files | select('abs') | select('file') | length == grafana_dashboard_files | length
-    msg: "grafana_dashboard_files must have absolute paths of files (it has {{ grafana_dashboard_files | join(', ') }})."
+    msg: >-
+      grafana_dashboard_files must have absolute paths of files (it has {{ grafana_dashboard_files | join(', ') }}).
   - that: ansible_facts['architecture'] | default('x86_64') == 'x86_64'
     msg: >-
       {{ inventory_hostname }} is {{ ansible_facts['architecture'] | default('') }}: Grafana runs on x86_64 (amd64)
