@@ -113,8 +113,8 @@ def test_the_vault_is_enough_to_decrypt_and_only_openbao_has_the_key(site: Site)
     assert AESGCM(key(site)).decrypt(stored[:12], stored[12:], None) == base64.b64decode(TEXT)
     secret = Vault(site.inventory).values["openbao_secret"]
     assert set(site.ask_all(site.addresses, "sudo grep -rlFf - /etc || test $? = 1", secret).values()) == {""}
-    modes = site.ask_all(site.groups["identity"], "sudo stat -c '%U %a' /etc/freehold/openbao.json")
-    assert set(modes.values()) == {"root 600\n"}
+    modes = site.ask_all(site.groups["identity"], "sudo stat -c '%U %G %a' /etc/freehold/openbao.json")
+    assert set(modes.values()) == {"root openbao 640\n"}
 
 
 @pytest.mark.parametrize(

@@ -21,3 +21,11 @@
     group: root
     mode: "0755"
   when: not __openbao_installed.stat.exists
+
+- name: Create the user openbao
+  ansible.builtin.user:
+    name: openbao
+    system: true
+    home: /nonexistent
+    create_home: false
+    shell: /usr/sbin/nologin

@@ -27,7 +27,8 @@ __openbao_settings: >-
 
 __openbao_files:
   - {content: "{{ {'fingerprints': __openbao_fingerprints} | to_json }}\n", dest: "{{ __openbao_fact }}"}
-  - {content: "{{ __openbao_settings.text }}", dest: "{{ __openbao_config }}", mode: "0600", secret: true}
+  - {content: "{{ __openbao_settings.text }}", dest: "{{ __openbao_config }}", group: openbao, mode: "0640",
+     secret: true}
   - {src: openbao.service.j2, dest: "{{ __openbao_unit }}"}
 
 __openbao_rules:
