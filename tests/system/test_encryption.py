@@ -25,7 +25,7 @@ from tests.support.commands import freehold
 from tests.support.needs import PAUSE_SECONDS, VIP_SECONDS, asked, converge, eventually, inside, variables_file
 from tests.support.site import ROOT, Site
 
-pytestmark = [pytest.mark.slow("twenty-five minutes", "encryption"), pytest.mark.usefixtures("added")]
+pytestmark = [pytest.mark.slow("thirty minutes", "encryption"), pytest.mark.usefixtures("added")]
 
 NAME, PAGE, PROFILE = "cards", "/cards/", "/v1/me/profile"
 TEXT = "text"  # also valid Base64
