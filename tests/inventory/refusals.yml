@@ -3,7 +3,7 @@
 # `facts` are what the host would say of itself.
 base:
   - change: {needs: {mysql: {}, postgres: {extension: [citext], connections: 0}, bucket: true}}
-    says: ["`needs` of orders-api can have postgres, valkey, rabbitmq, bucket, login, mail (it has mysql)",
+    says: ["`needs` of orders-api can have postgres, valkey, rabbitmq, bucket, login, mail, encryption (it has mysql)",
            "(it has extension)",
            "`needs.postgres.connections` of orders-api must be a number from 1 to 9999 (it is 0)",
            "`needs.bucket` of orders-api must be a mapping"]
