@@ -75,3 +75,19 @@ def test_the_inventory_is_complete(site: Site, tmp_path: Path, webhook: tuple[st
         *("validate", "--inventory", "production"),
     )
     assert accepted.returncode == 0, accepted.stdout + accepted.stderr
+
+
+def test_an_empty_inventory_has_no_secret_of_the_shop(site: Site, tmp_path: Path) -> None:
+    hosts, project = site.groups["data"], tmp_path / "mine"
+    environment = {
+        "ANSIBLE_SSH_COMMON_ARGS": shlex.join(site.log_ins[hosts[0]][1:-1]),
+        "ANSIBLE_VAULT_PASSWORD_FILE": str(tmp_path / "password"),
+    }
+    words = ["--user=admin", f"--hosts={','.join(site.addresses[host] for host in hosts)}", "--domain=example.com"]
+    done = freehold(tmp_path, environment, "init", project.name, *words, "--vip=dns", "--alerts=none", "--empty")
+    assert done.returncode == 0, done.stderr
+    view = ["ansible-vault", "view", str(project / "inventories/production/group_vars/all/vault.yml")]
+    vault = subprocess.run(view, env=os.environ | environment, input="", capture_output=True, text=True, check=True)
+    assert ("needs_secret:" in vault.stdout, "orders_" in vault.stdout) == (True, False)
+    checked = freehold(project, environment, "validate", "--inventory=production")
+    assert checked.returncode == 0, checked.stdout + checked.stderr
