@@ -193,7 +193,7 @@ def _add_leaders(status: Status, answers: Answers) -> None:
     for queue in next(_each(answers, "rabbitmq"), []):
         broker = str(queue["leader"]).rpartition("@")[2].partition(".")[0]
         status.queues[queue["queue"]] = brokers.get(broker, broker)
-    if _runs(status, "rabbitmq") and not status.queues:
+    if _runs(status, "rabbitmq") and not any(isinstance(one.get("rabbitmq"), list) for one in answers.values()):
         status.problems.append("RabbitMQ: no queue is known")
 
 
