@@ -165,7 +165,9 @@ def test_what_is_wrong_is_in_the_exit_status(host: str, answer: dict[str, Any], 
 
 def test_only_stores_of_the_inventory_are_missed() -> None:
     """Valkey and RabbitMQ are optional."""
-    answers = ANSWERS | {"data1": ANSWERS["data1"] | {"valkey": {}, "rabbitmq": []}}
+    without_queues = ANSWERS | {"data1": ANSWERS["data1"] | {"rabbitmq": []}}
+    assert status.summarise("lab", HOSTS, without_queues).problems == []
+    answers = ANSWERS | {"data1": ANSWERS["data1"] | {"valkey": {}, "rabbitmq": "RuntimeError: no answer"}}
     assert len(status.summarise("lab", HOSTS, answers).problems) == 3
     assert status.summarise("lab", HOSTS | {"data1": HOSTS["data1"] | {"group_names": []}}, answers).problems == []
 
