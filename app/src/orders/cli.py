@@ -84,7 +84,7 @@ def _partitions(settings: Settings, arguments: argparse.Namespace) -> None:
 
 
 def _receipts(settings: Settings, _arguments: argparse.Namespace) -> None:
-    from orders.receipts.task import write_due  # noqa: PLC0415  (as above)
+    from orders.receipts.task import write_due  # noqa: PLC0415  (each command imports only what it needs)
 
     print(f"wrote {asyncio.run(write_due(settings))} receipts")
 
