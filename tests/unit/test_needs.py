@@ -8,7 +8,7 @@ from urllib.parse import urlsplit
 import pytest
 from ansible_collections.freehold.platform.plugins.filter.needs import all_needs, needs_clashes, own_valkeys
 from ansible_collections.freehold.platform.plugins.filter.needs_credentials import needs_given, needs_users
-from ansible_collections.freehold.platform.plugins.filter.needs_options import with_needs
+from ansible_collections.freehold.platform.plugins.filter.needs_options import OPTIONS, with_needs
 from ansible_collections.freehold.platform.plugins.filter.service_defaults import with_defaults
 from ansible_collections.freehold.platform.plugins.filter.service_files import service_files
 
@@ -170,3 +170,10 @@ def test_credentials_are_secret_files_that_leave_with_the_need() -> None:
     }
     assert all(file["secret"] and file["mode"].endswith("0") for file in with_password)
     assert {file["dest"] for file in with_password if file["dest"].endswith(".env")} < set(tree(service())["absent"])
+
+
+def test_validation_accepts_every_need_and_option() -> None:
+    declared = specs.read(paths.ROLES / "topology").options["services"]["options"]["needs"]["options"]
+    assert {kind: set(one["options"]) for kind, one in declared.items()} == {
+        kind: set(options) for kind, options in OPTIONS.items()
+    }

@@ -1070,6 +1070,13 @@ argument_specs:
                       below the first route.
                     type: list
                     elements: str
+              encryption:
+                description: A key with which the platform encrypts and decrypts for the service.
+                type: dict
+                options:
+                  name:
+                    description: Name of the key, by default that of the service. Services can share it.
+                    type: str
               mail:
                 description: Access to a mail relay.
                 type: dict
