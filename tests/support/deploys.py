@@ -33,6 +33,12 @@ def make_hosts(*names: str) -> None:
     assert printed.returncode == 0, printed.stdout + printed.stderr
 
 
+def validate() -> None:
+    """Check the inventory as `make up` does; raises AssertionError with what was printed."""
+    printed = _play("validate", ())
+    assert printed.returncode == 0, complaint(printed.stdout + printed.stderr)
+
+
 def converge(*arguments: str) -> tuple[dict[str, HostRecap], float, str]:
     """Return each host's recap of site.yml, the seconds that it took, and all that it printed."""
     start = time.monotonic()

@@ -23,7 +23,8 @@ PAUSE_SECONDS = 0.2
 
 
 def converge() -> set[str]:
-    """Run site.yml, and return the hosts that it changed."""
+    """Validate the inventory, run site.yml, and return the hosts that it changed."""
+    deploys.validate()
     recap, _, printed = deploys.converge()
     assert recap, deploys.complaint(printed)
     assert not any(seen.failed or seen.unreachable for seen in recap.values()), deploys.complaint(printed)
