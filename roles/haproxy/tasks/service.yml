@@ -1,19 +1,15 @@
 ---
 # With --check, a new host has no service to start yet.
-- name: Start and enable HAProxy
+- name: Start and enable HAProxy, and the timer that renews a public certificate
   ansible.builtin.systemd_service:
-    name: haproxy
+    name: "{{ item }}"
     enabled: true
     state: started
+  loop: "{{ ['haproxy'] + (['public-certificate.timer'] if __haproxy_has_timer else []) }}"
+  vars:
+    __haproxy_has_timer: "{{ haproxy_acme | bool and not (ansible_check_mode and __haproxy_written is changed) }}"
   register: __haproxy_started
   when: not (ansible_check_mode and __haproxy_installed is changed)
-
-- name: Renew the public certificate in time
-  ansible.builtin.systemd_service:
-    name: public-certificate.timer
-    enabled: true
-    state: started
-  when: haproxy_acme | bool and not (ansible_check_mode and __haproxy_written is changed)
 
 - name: Run the notified handlers
   ansible.builtin.meta: flush_handlers
