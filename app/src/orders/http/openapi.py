@@ -17,6 +17,7 @@ _PATTERNS = {
     "sku": SKU_PATTERN,
     "customer_id": CUSTOMER_PATTERN,
     "account": ACCOUNT_PATTERN,
+    "order_id": "^[0-9A-Fa-f]{8}(-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$",
     "If-Match": r'^(\*|(W/)?"[!#-~]*"(, (W/)?"[!#-~]*")*)$',
 }
 _CREATE = r"^\*$"  # the only value of If-None-Match that a change accepts
