@@ -315,9 +315,27 @@
   become: true
   any_errors_fatal: true
   gather_facts: false
+  pre_tasks:
+    - name: Run the WAF while a service has one
+      ansible.builtin.include_role:
+        name: waf
+      when: topology_services | freehold.platform.wafs | length > 0 or ansible_facts['ansible_local']['waf'] is defined
   roles:
     - role: haproxy
     - role: keepalived
+
+- name: Stop the WAF if no service has one any more
+  hosts: unused_waf
+  strategy: freehold.platform.freehold
+  force_handlers: true
+  become: true
+  any_errors_fatal: true
+  gather_facts: false
+  tasks:
+    - name: Stop it
+      ansible.builtin.include_role:
+        name: waf
+        tasks_from: remove.yml
 
 - name: Configure Alertmanager
   hosts: alertmanager

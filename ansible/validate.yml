@@ -17,7 +17,8 @@
             if [play.hosts] | flatten | intersect(group_names + ['all']) -%}
       {%- set _ = roles.extend(play.roles | default([]) | map(attribute='role')) -%}
       {%- endfor -%}
-      {{ roles | unique + (['openbao'] if 'identity' in group_names else []) }}
+      {{ roles | unique + (['openbao'] if 'identity' in group_names else [])
+         + (['waf'] if 'edge' in group_names else []) }}
     __validate_providers: "{{ ['fleet'] if fleet_provider is defined else [] }}"
   tasks:
     - name: Check the variables that all roles share

@@ -4,6 +4,7 @@
 sample_shop_enabled: true
 sample_shop_encryption: local
 sample_shop_receipts: false
+sample_shop_waf: "off"
 
 topology_order_services:
   - name: orders-api
@@ -35,6 +36,7 @@ topology_order_services:
     egress: [identity, names, postgres, rabbitmq, traces, valkey]
     pre_deploy: [orders, migrate]
     pre_deploy_secrets: [orders_owner_database_password]
+    waf: {mode: "{{ sample_shop_waf }}", openapi: sample_shop/openapi.json}
     routes:
       - {path: /v1/orders, exact: true, method: POST, timeout_ms: 300, retries: 29, retry_posts: true}
       - {path: /v1/orders/, exact: true, method: POST, timeout_ms: 300, retries: 29, retry_posts: true}

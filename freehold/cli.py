@@ -15,11 +15,19 @@ from pathlib import Path
 import rich_click as click
 from click.shell_completion import get_completion_class
 
-from freehold import access_commands, backup_commands, maintenance_commands, paths, secrets_command, service_commands
+from freehold import (
+    access_commands,
+    backup_commands,
+    edge_commands,
+    maintenance_commands,
+    paths,
+    secrets_command,
+    service_commands,
+)
 from freehold.command import Command, Commands, hint
 from freehold.errors import MISUSED, UserError
 from freehold.lab_commands import lab
-from freehold.options import ADDRESSES, ANY_INVENTORY, HOST_NAME, INVENTORY, JSON, USER
+from freehold.options import ADDRESSES, ANY_INVENTORY, HOST_NAME, INVENTORY, JSON, MAX_LOG_LINES, SINCE, USER
 from freehold.parameters import MAKE, Argument, CommandLine, Number, OneOf, Option, SomeOf, Text
 from freehold.progress import ENDED_STATUS, end_commands, notes
 
@@ -27,7 +35,6 @@ START, OPERATE, DEVELOP = "Start", "Operate", "Develop"
 SHELLS = ("bash", "fish", "zsh")
 COMPLETION = "_FREEHOLD_COMPLETE"  # the variable by which a shell asks for completions
 INTERRUPTED = 130
-MAX_LOG_LINES = 20000
 
 
 def _roles() -> list[str]:
@@ -256,15 +263,7 @@ def _status(inventory: str, service: str, as_json: bool) -> int:
             example="orders-api",
             help="Only lines of this service or systemd unit.",
         ),
-        Option(
-            ["--since"],
-            envvar="SINCE",
-            type=Text("age", r"[0-9]+[smhd]", "be a number with s, m, h or d, such as 15m"),
-            default="1d",
-            show_default=True,
-            example="15m",
-            help="How far back to look.",
-        ),
+        SINCE,
         Option(["--text"], envvar="TEXT", default="", example="timeout", help="Only lines that contain this text."),
         Option(["--host"], envvar="HOST", type=HOST_NAME, default="", example="node1", help="Only lines of this host."),
         Option(
@@ -310,7 +309,7 @@ def _ssh(inventory: str, host: str, words: tuple[str, ...]) -> None:
     remote.log_in(inventory, host, words)
 
 
-for _added in (*service_commands.COMMANDS, *access_commands.COMMANDS):
+for _added in (*service_commands.COMMANDS, *access_commands.COMMANDS, *edge_commands.COMMANDS):
     freehold.add_command(_added)
 
 

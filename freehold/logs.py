@@ -27,12 +27,18 @@ class Wanted(NamedTuple):
     lines: int
 
 
-def show(inventory: str, wanted: Wanted) -> None:
-    """Print the lines that are wanted."""
+def find(inventory: str, wanted: Wanted) -> list[tuple[str, str, str]]:
+    """Return the lines that are wanted, as time, host and text."""
     found = _from_store(inventory, wanted)
     if found is None:
         found = _from_journals(inventory, wanted)
-    for time, host, text in sorted(found, key=lambda line: line[0])[-wanted.lines :]:
+    return sorted(found, key=lambda line: line[0])[-wanted.lines :]
+
+
+def show(inventory: str, wanted: Wanted) -> None:
+    """Print the lines that are wanted."""
+    found = find(inventory, wanted)
+    for time, host, text in found:
         console.print(f"{time} {host} {text}", markup=False, highlight=False, soft_wrap=True)
     if not found:
         notes.print(f"No host has a matching line from the last {wanted.since}.", markup=False)

@@ -38,3 +38,13 @@ JSON = Option(["--json", "as_json"], envvar="JSON", is_flag=True, help="Print JS
 HOST_NAME = Text("name", r"[A-Za-z0-9.-]*", "contain only letters, digits, dots and hyphens")
 ADDRESSES = Text("addresses", r"[A-Za-z0-9.-]+([\s,]+[A-Za-z0-9.-]+)*", "be addresses with commas between them")
 USER = Option(["--user"], default="root", show_default=True, example="admin", help="SSH user on these servers.")
+SINCE = Option(
+    ["--since"],
+    envvar="SINCE",
+    type=Text("age", r"[0-9]+[smhd]", "be a number with s, m, h or d, such as 15m"),
+    default="1d",
+    show_default=True,
+    example="15m",
+    help="How far back to look.",
+)
+MAX_LOG_LINES = 20000

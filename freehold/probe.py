@@ -45,7 +45,10 @@ PARTS = {
     "syslog-ng-core": "syslog-ng.service",
 }
 # Services of parts that Debian does not have, and those with another name than the unit above.
-SERVICES = ("keycloak", "jaeger", "victorialogs", "oauth2-proxy", "openbao", "grafana", "valkey-*", "swift-gateway")
+SERVICES = (
+    *("keycloak", "jaeger", "victorialogs", "oauth2-proxy", "openbao", "grafana", "valkey-*", "swift-gateway"),
+    *("waf",),
+)
 
 SCALING = ("freehold-autoscaler", "freehold-replicas")
 # `or` drops rows on its right whose labels are on its left too. It compares the metric's name only where `on` has it.

@@ -90,6 +90,11 @@ def test_of_thousands_of_requests_none_breaks_the_interface_or_gets_an_undocumen
     assert status == 0, output
 
 
+def test_the_waf_has_the_current_document(api: Api) -> None:
+    copy = json.loads((Path(__file__).parents[1] / "openapi.json").read_bytes())
+    assert copy == api.client.get("/v1/schema/openapi.json").json(), "update it: app/docs/operations.md#waf"
+
+
 def test_the_document_is_openapi_31_and_names_every_error(api: Api) -> None:
     document = api.client.get("/v1/schema/openapi.json").json()
     assert document["openapi"].startswith("3.1")

@@ -8,7 +8,7 @@ from dashboards.look import Query
 
 FIGURES = 'up{job="haproxy"}'
 HERE = 'job="haproxy", zone=~"$zone", instance=~"$host"'
-ASKED = 'server!~".+-unasked"'
+ASKED = 'server!~".+-unasked|local"'
 
 
 def dashboard() -> Dashboard:
@@ -19,6 +19,7 @@ def dashboard() -> Dashboard:
         [
             Row("Health", [probe(), certificate(), address(), busy(), connections()]),
             Row("Requests", [answers(), failures(), seconds(), bytes_moved()]),
+            Row("Protection", [inspected()]),
             Row("Connections to the app hosts", [servers(), sessions(), queued(), repeated(), refused()]),
             Row("Certificates of all hosts", [certificates()]),
         ],
@@ -143,6 +144,21 @@ def bytes_moved() -> Panel:
         Query(f'sum(rate(haproxy_frontend_bytes_out_total{{{HERE}, proxy="users"}}[$__rate_interval]))', "out"),
         unit=look.BYTES_RATE,
         width=12,
+    )
+
+
+def _rate(metric: str, backend: str) -> str:
+    """Return the rate of a backend that exists only while it is in use."""
+    return f'sum(rate(haproxy_backend_{metric}_total{{{HERE}, proxy="{backend}"}}[$__rate_interval])) or vector(0)'
+
+
+def inspected() -> Panel:
+    return look.lines(
+        "WAF",
+        "Requests that passed through the rule engine, and those that it blocked. `make waf` shows why.",
+        Query(_rate("http_responses", "waf"), "inspected"),
+        Query(_rate("responses_denied", "waf"), "blocked"),
+        unit=look.REQUESTS,
     )
 
 

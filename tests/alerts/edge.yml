@@ -407,3 +407,69 @@ tests:
       - eval_time: 1m
         alertname: CertificateEndsInDays
         exp_alerts: []
+  - name: "WafDown: nginx does not answer"
+    interval: 15s
+    input_series:
+      - series: 'haproxy_server_status{instance="edge1", job="haproxy", proxy="waf", server="local", state="UP"}'
+        values: '0x100'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: WafDown
+        exp_alerts:
+          - exp_labels:
+              instance: "edge1"
+              job: "haproxy"
+              proxy: "waf"
+              server: "local"
+              severity: "critical"
+              state: "UP"
+            exp_annotations:
+              dashboard: "/d/freehold-edge?var-host=edge1"
+              runbook: "docs/runbooks/WafDown.md"
+              summary: "The WAF on edge1 does not answer (0 servers are up), so requests that it must inspect fail."
+  - name: "WafDown: it answers"
+    interval: 15s
+    input_series:
+      - series: 'haproxy_server_status{instance="edge1", job="haproxy", proxy="waf", server="local", state="UP"}'
+        values: '1x100'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: WafDown
+        exp_alerts: []
+  - name: "HaproxyBackendDown: not for the WAF"
+    interval: 15s
+    input_series:
+      - series: 'haproxy_server_status{instance="edge1", job="haproxy", proxy="waf", server="local", state="UP"}'
+        values: '0x100'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: HaproxyBackendDown
+        exp_alerts: []
+  - name: "WafBlocksMany: 6 % of the requests"
+    interval: 15s
+    input_series:
+      - series: 'haproxy_frontend_http_responses_total{job="haproxy", proxy="users"}'
+        values: '0+1500x100'
+      - series: 'haproxy_backend_responses_denied_total{job="haproxy", proxy="waf"}'
+        values: '0+90x100'
+    alert_rule_test:
+      - eval_time: 21m
+        alertname: WafBlocksMany
+        exp_alerts:
+          - exp_labels:
+              severity: "warning"
+            exp_annotations:
+              dashboard: "/d/freehold-edge"
+              runbook: "docs/runbooks/WafBlocksMany.md"
+              summary: "The WAF blocks 6 requests a second, which is more than 5 % of all."
+  - name: "WafBlocksMany: 4 % of the requests"
+    interval: 15s
+    input_series:
+      - series: 'haproxy_frontend_http_responses_total{job="haproxy", proxy="users"}'
+        values: '0+1500x100'
+      - series: 'haproxy_backend_responses_denied_total{job="haproxy", proxy="waf"}'
+        values: '0+60x100'
+    alert_rule_test:
+      - eval_time: 21m
+        alertname: WafBlocksMany
+        exp_alerts: []

@@ -449,3 +449,12 @@ openbao:
   - change: {needs: {encryption: {}}}
     facts: {ansible_local: {openbao: {fingerprints: [of another secret]}}, architecture: aarch64}
     says: [lack a value that ops1 has used, ops1 is aarch64]
+waf:
+  - change: {waf: {mode: blok, ignored: [], ignore: ["a b", 949110], openapi: nowhere.json}}
+    says: ["`waf.mode` of orders-api must be one of off, report, block (it is blok)", "(it has ignored)",
+           "such as json.text or rules such as 942100 (it has a b)", "(it has 949110)",
+           "`waf.openapi` of orders-api must be a file, with a full path or in the inventory's folder"]
+  - change: {waf: {mode: block, openapi: hosts.yml}, routes: []}
+    says: ["has no effect without `routes`", "must be a document of OpenAPI 3"]
+  - vars: {waf_rules_dir: rules, waf_workers: 0}
+    says: [waf_rules_dir must be an absolute path, waf_workers must be at least 1 (it is 0)]

@@ -63,6 +63,11 @@ def edge_backends(services: list[dict[str, Any]]) -> list[dict[str, Any]]:
     return list(backends.values())
 
 
+def longest_request_ms(backends: list[dict[str, Any]], stream_ms: int) -> int:
+    """Return how long all attempts of a request can take together, or the pause of a stream."""
+    return int(max([stream_ms, *((one["timeout_ms"] or stream_ms) * (one["retries"] + 1) for one in backends)]))
+
+
 def _backend(service: dict[str, Any], route: dict[str, Any]) -> str:
     return f"{service['name']}_{_timeout(route)}_{_retries(route)}" + (
         "_retry_posts" if route.get("retry_posts") else ""
@@ -82,4 +87,4 @@ class FilterModule:
 
     def filters(self) -> dict[str, Any]:
         """Return the filters by name."""
-        return {"edge_routes": edge_routes, "edge_backends": edge_backends}
+        return {"edge_routes": edge_routes, "edge_backends": edge_backends, "longest_request_ms": longest_request_ms}

@@ -35,6 +35,12 @@ __haproxy_canary_shares: "{{ haproxy_canary_percents }}"
 __haproxy_services: "{{ topology_services | selectattr('kind', 'equalto', 'web') + topology_host_services }}"
 __haproxy_routes: "{{ __haproxy_services | freehold.platform.edge_routes }}"
 __haproxy_backends: "{{ __haproxy_services | freehold.platform.edge_backends }}"
+__haproxy_wafs: >-
+  {{ topology_services | freehold.platform.wafs | rejectattr('problems')
+     | map('freehold.platform.with_shapes', [inventory_dir, role_path | dirname]) }}
+# Longer than all attempts of any request together, so that the timeouts of its route apply.
+__haproxy_inner_timeout_ms: >-
+  {{ __haproxy_backends | freehold.platform.longest_request_ms(__haproxy_stream_timeout_ms) + 10000 }}
 __haproxy_buckets: "{{ topology_all_buckets if topology_storage_hosts else [] }}"
 
 __haproxy_ciphers:

@@ -113,6 +113,11 @@ topology_host_proxy_metrics: >-
      | combine(dict(groups['edge'] | default([])
                     | product([topology_ports.host_proxy_metrics | default(8406)]))) }}
 
+# On an edge host, HAProxy passes some requests through other programs. It finds their sockets in this folder, which is
+# its root, and they return the requests to its own socket.
+topology_edge_sockets: /var/lib/haproxy
+topology_edge_inner_socket: /run/haproxy/inner.sock
+
 # Number of the tiers app, data and ops that share this host. Each of them gets an equal part of its memory.
 topology_memory_parts: "{{ [['app', 'data', 'ops'] | intersect(group_names) | length, 1] | max }}"
 

@@ -191,6 +191,14 @@ argument_specs:
           {{ dict(groups['all'] | product([topology_ports.haproxy_metrics]))
              | combine(dict(groups['edge'] | default([])
                             | product([topology_ports.host_proxy_metrics | default(8406)]))) }}
+      topology_edge_sockets:
+        description: HAProxy's root folder on the edge hosts, with the sockets of the programs that it passes requests to.
+        type: str
+        default: /var/lib/haproxy
+      topology_edge_inner_socket:
+        description: Socket to which these programs return the requests.
+        type: str
+        default: /run/haproxy/inner.sock
       topology_memory_parts:
         description: >-
           Number of the tiers C(app), C(data) and C(ops) that share this host. Each of them gets an equal part of its
@@ -517,6 +525,11 @@ argument_specs:
             description: Name with which the edge requests it.
             type: str
             required: true
+          waf:
+            description: >-
+              Web application firewall for its routes: C(off), C(report) or C(block), or a mapping with C(mode),
+              C(openapi) and C(ignore) (docs/how-to/waf.md).
+            type: raw
           hosts:
             description: Inventory group whose hosts run it.
             type: str

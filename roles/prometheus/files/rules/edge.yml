@@ -4,7 +4,8 @@ groups:
     rules:
       - alert: HaproxyBackendDown
         expr: >-
-          max by (instance, zone, proxy) (haproxy_server_status{job="haproxy", state="UP", server!~".+-unasked"}) == 0
+          max by (instance, zone, proxy) (haproxy_server_status{job="haproxy", state="UP", server!~".+-unasked|local"})
+          == 0
         for: 15s
         labels: {severity: critical}
         annotations:
@@ -18,7 +19,7 @@ groups:
       - alert: HaproxyServerDown
         expr: >-
           label_replace(count by (server) (
-          label_replace(haproxy_server_status{job="haproxy", state="DOWN", server!~".+-unasked"} == 1,
+          label_replace(haproxy_server_status{job="haproxy", state="DOWN", server!~".+-unasked|local"} == 1,
           "service", "$1", "proxy", "(.+)_[0-9]+_[0-9]+(_retry_posts)?")
           unless on (service, server) label_replace(freehold_replicas_wanted == 0, "server", "$1", "instance", "(.+)")),
           "instance", "$1", "server", "(.+)")
@@ -32,6 +33,26 @@ groups:
             HAProxy backends that send it no requests: {{ $value }}.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge"
           runbook: docs/runbooks/HaproxyServerDown.md
+      - alert: WafDown
+        expr: haproxy_server_status{job="haproxy", proxy="waf", state="UP"} == 0
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            The WAF on {{ $labels.instance }} does not answer ({{ $value }} servers are up), so requests that it must
+            inspect fail.
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge?var-host={{ $labels.instance }}"
+          runbook: docs/runbooks/WafDown.md
+      - alert: WafBlocksMany
+        expr: >-
+          sum(rate(haproxy_backend_responses_denied_total{job="haproxy", proxy="waf"}[5m])) > 0.1
+          > 0.05 * sum(rate(haproxy_frontend_http_responses_total{job="haproxy", proxy="users"}[5m]))
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: The WAF blocks {{ $value | humanize }} requests a second, which is more than 5 % of all.
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge"
+          runbook: docs/runbooks/WafBlocksMany.md
       - alert: HaproxyConnectionsFull
         expr: haproxy_process_current_connections / haproxy_process_max_connections > 0.8
         for: 1m

@@ -1,0 +1,45 @@
+"""A service that answers each request with what it got, and with a number that no other answer has.
+
+The query chooses the status, and headers of the answer: `?status=401&Cache-Control=public`. `size` adds bytes.
+"""
+
+from __future__ import annotations
+
+import json
+import uuid
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from urllib.parse import parse_qsl, urlsplit
+
+HEADERS = ("Cache-Control", "Cache-Tag", "Set-Cookie", "Vary")
+
+
+class Handler(BaseHTTPRequestHandler):
+    """Answers all methods alike."""
+
+    protocol_version = "HTTP/1.1"
+    wbufsize = -1
+
+    def answer(self) -> None:
+        """Send the answer."""
+        body = self.rfile.read(int(self.headers.get("Content-Length") or 0))
+        query = dict(parse_qsl(urlsplit(self.path).query))
+        got = {"path": self.path, "headers": {name.lower(): value for name, value in self.headers.items()}}
+        more = {"length": len(body), "number": uuid.uuid4().hex, "padding": "x" * int(query.get("size", 0))}
+        content = json.dumps(got | more).encode()
+        self.send_response(int(query.get("status", 200)))
+        for name in HEADERS:
+            if name in query:
+                self.send_header(name, query[name])
+        self.send_header("Content-Type", "application/json")
+        self.send_header("Content-Length", str(len(content)))
+        self.end_headers()
+        self.wfile.write(content)
+
+    do_GET = do_POST = do_PUT = do_DELETE = answer  # noqa: N815
+
+    def log_message(self, *_: object) -> None:
+        """Log nothing: the tests look for texts of requests in the logs."""
+
+
+if __name__ == "__main__":
+    ThreadingHTTPServer(("", 8000), Handler).serve_forever()
