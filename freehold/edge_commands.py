@@ -6,7 +6,7 @@ import rich_click as click
 
 from freehold.command import Command
 from freehold.options import INVENTORY, JSON, SINCE
-from freehold.parameters import Argument, OneOf
+from freehold.parameters import Argument, OneOf, Option
 
 PANEL = "Operate"
 _ACTIONS = {"report": "Count the requests that the WAF blocked or would block, by service, field and rule."}
@@ -19,6 +19,7 @@ _ACTION = Argument(
     is_usual=False,
     help="Always report.",
 )
+_LIFT = Option(["--lift"], envvar="LIFT", default="", example="192.0.2.7", help="Address whose ban ends.")
 
 
 @click.command("waf", cls=Command, panel=PANEL, params=[_ACTION, SINCE, JSON, INVENTORY])
@@ -29,4 +30,15 @@ def _waf(inventory: str, action: str, since: str, as_json: bool) -> None:
     waf_report.show(inventory, since, as_json=as_json)
 
 
-COMMANDS = (_waf,)
+@click.command("bans", cls=Command, panel=PANEL, params=[_LIFT, JSON, INVENTORY])
+def _bans(inventory: str, lift: str, as_json: bool) -> None:
+    """List the addresses that the edge has banned, or lift a ban."""
+    from freehold import bans
+
+    if lift:
+        bans.lift(inventory, lift)
+    else:
+        bans.show(inventory, as_json=as_json)
+
+
+COMMANDS = (_waf, _bans)

@@ -19,8 +19,12 @@ SOURCES = {"any": "everybody", "controller": "controller"}
 def page() -> str:
     """Return the page with tables that match the access matrix."""
     topology = specs.read(paths.ROLES / "topology").defaults
+    optional = [
+        {**line, "why": f"{line['why']}, with `{line['with']}`"} for line in topology["topology_optional_access"]
+    ]
+    access = topology["topology_access"] + optional
     tables: dict[str, Callable[..., Iterator[str]]] = {"servers": _servers, "connections": _connections}
-    return fill(PAGE, lambda name: tables[name](topology["topology_access"], topology["topology_tiers"]))
+    return fill(PAGE, lambda name: tables[name](access, topology["topology_tiers"]))
 
 
 def _servers(access: list[dict[str, Any]], tiers: list[str]) -> Iterator[str]:
@@ -31,7 +35,14 @@ def _servers(access: list[dict[str, Any]], tiers: list[str]) -> Iterator[str]:
         ("controller", "all servers", {"controller"}),
         ("all servers", "all servers", set(tiers)),
     ):
-        yield row(text, target, _ports(line for line in access if sources.intersection(line["from"])))
+        yield row(
+            text, target, _ports(line for line in access if sources & set(line["from"]) and not _is_for_users(line))
+        )
+
+
+def _is_for_users(line: Mapping[str, Any]) -> bool:
+    """Return whether a row opens an optional port to everybody. Nobody should open that without need."""
+    return "with" in line and "any" in line["from"]
 
 
 def _connections(access: list[dict[str, Any]], tiers: list[str]) -> Iterator[str]:

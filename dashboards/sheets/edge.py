@@ -19,7 +19,7 @@ def dashboard() -> Dashboard:
         [
             Row("Health", [probe(), certificate(), address(), busy(), connections()]),
             Row("Requests", [answers(), failures(), seconds(), bytes_moved()]),
-            Row("Protection", [inspected()]),
+            Row("Protection", [inspected(), limited()]),
             Row("Connections to the app hosts", [servers(), sessions(), queued(), repeated(), refused()]),
             Row("Certificates of all hosts", [certificates()]),
         ],
@@ -158,6 +158,16 @@ def inspected() -> Panel:
         "Requests that passed through the rule engine, and those that it blocked. `make waf` shows why.",
         Query(_rate("http_responses", "waf"), "inspected"),
         Query(_rate("responses_denied", "waf"), "blocked"),
+        unit=look.REQUESTS,
+    )
+
+
+def limited() -> Panel:
+    return look.lines(
+        "Limits",
+        "Requests that got a 429. New connections of banned addresses are closed before a request, and not counted.",
+        Query(_rate("http_responses", "limited"), "above a limit"),
+        Query(_rate("http_responses", "banned"), "banned"),
         unit=look.REQUESTS,
     )
 

@@ -473,3 +473,31 @@ tests:
       - eval_time: 21m
         alertname: WafBlocksMany
         exp_alerts: []
+  - name: "LimitsRefuseMany: 6 % of the requests"
+    interval: 15s
+    input_series:
+      - series: 'haproxy_frontend_http_responses_total{job="haproxy", proxy="users"}'
+        values: '0+1500x100'
+      - series: 'haproxy_backend_http_responses_total{job="haproxy", proxy="limited"}'
+        values: '0+90x100'
+    alert_rule_test:
+      - eval_time: 21m
+        alertname: LimitsRefuseMany
+        exp_alerts:
+          - exp_labels:
+              severity: "warning"
+            exp_annotations:
+              dashboard: "/d/freehold-edge"
+              runbook: "docs/runbooks/LimitsRefuseMany.md"
+              summary: "Limits refuse 6 requests a second, which is more than 5 % of all."
+  - name: "LimitsRefuseMany: 4 % of the requests"
+    interval: 15s
+    input_series:
+      - series: 'haproxy_frontend_http_responses_total{job="haproxy", proxy="users"}'
+        values: '0+1500x100'
+      - series: 'haproxy_backend_http_responses_total{job="haproxy", proxy="limited"}'
+        values: '0+60x100'
+    alert_rule_test:
+      - eval_time: 21m
+        alertname: LimitsRefuseMany
+        exp_alerts: []

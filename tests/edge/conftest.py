@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import json
 import ssl
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import httpx
 import pytest
 
+from freehold.lab.machine import run
 from tests.support import images
 from tests.support.needs import converge, eventually, variables_file
 from tests.support.site import Site
@@ -20,9 +21,31 @@ SERVICES = [
         "routes": [{"path": "/echo/"}],
         "waf": {"mode": "block", "ignore": ["json.files.*.code", "post[body]", "header.X-Filter", "cookie.draft"]},
     },
-    {"name": "watched", "routes": [{"path": "/watched/"}], "waf": "report"},
+    {
+        "name": "watched",
+        "routes": [{"path": "/watched/"}],
+        "waf": "report",
+        "limits": [
+            {"path": "/watched/few", "max": 3, "seconds": 5},
+            {"path": "/watched/api", "max": 2, "by": "token"},
+            {"path": "/watched/errors", "max": 2, "count": "errors"},
+            {"path": "/watched/single", "max": 1, "count": "connections", "by": "all"},
+        ],
+    },
 ]
-SETTINGS = {"sample_shop_waf": "block"}
+BAN_AFTER, BAN_SECONDS, BODY_SECONDS, FAILED_LOGINS, NEW_CONNECTIONS = 30, (5, 120), 3, 5, 40
+# Last numbers of addresses in the lab's network that no tier has.
+PROXY, STRANGERS = 199, iter(range(200, 240))
+SETTINGS = {
+    "sample_shop_waf": "block",
+    "haproxy_requests_per_source": 2000,
+    "haproxy_ban_after": BAN_AFTER,
+    "haproxy_ban_seconds": BAN_SECONDS,
+    "haproxy_body_timeout_ms": BODY_SECONDS * 1000,
+    "haproxy_failed_logins_per_source": FAILED_LOGINS,
+    "firewall_new_connections_per_source": NEW_CONNECTIONS,
+    "topology_trusted_proxies": [f"{{{{ lab_prefix }}}}.{PROXY}"],
+}
 
 
 def connect(site: Site, address: str | None = None) -> httpx.Client:
@@ -56,3 +79,18 @@ def variables(site: Site, tmp_path_factory: pytest.TempPathFactory) -> Iterator[
 def client(site: Site, variables: dict[str, object]) -> Iterator[httpx.Client]:
     with connect(site) as opened:
         yield opened
+
+
+@pytest.fixture
+def stranger(site: Site) -> Iterator[Callable[..., str]]:
+    """Return a function that gives this machine one more address in the lab's network, which no test has used."""
+    bridge, added = json.loads(run("ip", "-json", "route", "get", site.vip))[0]["dev"], list[str]()
+
+    def add(number: int = 0) -> str:
+        added.append(f"{site.lab.prefix}.{number or next(STRANGERS)}")
+        run("ip", "address", "add", f"{added[-1]}/32", "dev", bridge)
+        return added[-1]
+
+    yield add
+    for address in added:
+        run("ip", "address", "delete", f"{address}/32", "dev", bridge)

@@ -59,6 +59,8 @@ pki:
   - vars: {topology_certificate_renew_days: 0}
     says: ["topology_certificate_renew_days must be more than 0 (it is 0)"]
 firewall:
+  - vars: {topology_trusted_proxies: [cdn.example.com]}
+    says: [topology_trusted_proxies must have IPv4 networks, (it has cdn.example.com)]
   - vars: {topology_controller_networks: [203.0.113.10, "2001:db8::/64", 203.0.113.0/33]}
     says: [topology_controller_networks must have IPv4 networks, "(it has 2001:db8::/64, 203.0.113.0/33)"]
   - vars: {topology_tier_networks: {edge: 192.0.2.16/28}}
@@ -293,6 +295,16 @@ autoscaler:
       - "topology_replica_scaling: `max` must be at most 3 (it is 4)"
       - "`metrics` can name cpu and queries, each once (it names replicas)"
 haproxy:
+  - change: {limits: [{maximum: 5, by: user, path: login}, {max: 1, statuses: [401]}, 5]}
+    says: ["limit 1 of orders-api can have max, seconds", "`max` of limit 1 of orders-api must be from 1 to",
+           "`by` of limit 1 of orders-api must be one of client, token, all (it is user)", "such as /login (it is login)",
+           "`statuses` of limit 2 of orders-api must be left out", "limit 3 of orders-api must be a mapping"]
+  - change: {limits: "{{ [{'max': 1}] * 9 }}"}
+    says: ["orders-api can have at most 8 `limits` (it has 9)"]
+  - vars: {haproxy_ban_after: 5, haproxy_ban_seconds: [0], haproxy_never_banned: [office], haproxy_body_timeout_ms: 5,
+           topology_trusted_proxies: [0.0.0.0/0]}
+    says: [haproxy_ban_seconds must be a list of times, (it has office), each client can choose its address,
+           haproxy_body_timeout_ms must be at least 1000]
   - vars: {haproxy_certificate: /nowhere.pem}
     says: [haproxy_certificate must be a PEM file, /nowhere.pem is not a file]
   - vars: {haproxy_acme: true, haproxy_acme_account_secret: secret}

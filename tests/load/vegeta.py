@@ -40,10 +40,11 @@ UNPACED_SECONDS = 600
 
 @dataclass(frozen=True)
 class Server:
-    """Where requests go, and the file with the authority of its certificate."""
+    """Where requests go, the file with the authority of its certificate, and the address that they come from."""
 
     url: str
     authority: Path | None = None
+    source: str = ""
 
 
 @dataclass(frozen=True)
@@ -120,6 +121,7 @@ def prepared(server: Server, requests: Sequence[Request], rate: int) -> Iterator
             *(f"-timeout={ANSWER_SECONDS}s", f"-max-workers={MOST_OPEN if rate else AT_ONCE}", "-max-body=200"),
             # With HTTP/2, all customers would share one connection.
             *("-http2=false", "-redirects=0", *([f"-root-certs={server.authority}"] if server.authority else [])),
+            *([f"-laddr={server.source}"] if server.source else []),
         ]
         yield Attack(options, Path(folder, "results"), rate)
 

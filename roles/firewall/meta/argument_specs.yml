@@ -9,3 +9,9 @@ argument_specs:
           the previous rules.
         type: int
         default: 60
+      firewall_new_connections_per_source:
+        description: >-
+          Maximum number of new connections a second from one user's address to an edge host, after a burst of five
+          times as many. 0 for no limit. Hosts, controllers and trusted proxies have none.
+        type: int
+        default: 0

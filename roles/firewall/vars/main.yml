@@ -31,7 +31,12 @@ __firewall_resolvers: >-
 
 # Rows of the access matrix whose target group this host is in.
 __firewall_rows: >-
-  {{ topology_access | selectattr('to', 'in', group_names + ['all']) }}
+  {{ topology_all_access | selectattr('to', 'in', group_names + ['all']) }}
+
+__firewall_limits_users: "{{ 'edge' in group_names and firewall_new_connections_per_source | int > 0 }}"
+__firewall_unlimited: >-
+  {{ ({'all': [__firewall_networks.values() | list, topology_trusted_proxies] | flatten}
+      | freehold.platform.merged_networks).all }}
 
 # Addresses of these networks exist only behind the bridges of the services. The rest of the prefix may be in use: by
 # default, Podman's other networks get addresses in 10.89.0.0/16.
@@ -57,6 +62,10 @@ __firewall_bad_tier_networks: >-
   {{ topology_tier_networks.values() | select('string') | select | list
      or topology_tier_networks.values() | select | flatten | freehold.platform.not_ipv4_networks }}
 __firewall_rules:
+  - that: topology_trusted_proxies | freehold.platform.not_ipv4_networks | length == 0
+    msg: >-
+      topology_trusted_proxies must have IPv4 networks such as 192.0.2.0/24 (it has
+      {{ topology_trusted_proxies | freehold.platform.not_ipv4_networks | join(', ') }}).
   - that: __firewall_bad_controllers | length == 0
     msg: >-
       topology_controller_networks must have IPv4 networks such as 203.0.113.10/32 (it has

@@ -20,6 +20,13 @@ haproxy_max_body_bytes: 10485760
 haproxy_connections_per_source: 1000
 haproxy_requests_per_source: 20000
 haproxy_request_timeout_ms: 5000
+haproxy_body_timeout_ms: 30000
+# Off by default, because all users have one address behind a proxy that topology_trusted_proxies does not name.
+haproxy_failed_logins_per_source: 0
+haproxy_ban_after: 0
+haproxy_ban_seconds: [60, 600, 3600, 86400]
+haproxy_never_banned: >-
+  {{ [topology_addresses.values() | sort, topology_controller_networks, topology_trusted_proxies] | flatten }}
 
 # How fast the edge detects failed hosts and stops using them.
 haproxy_connect_timeout_ms: 250

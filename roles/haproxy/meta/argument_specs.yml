@@ -68,6 +68,32 @@ argument_specs:
           a POST has the same time again.
         type: int
         default: 5000
+      haproxy_body_timeout_ms:
+        description: >-
+          Maximum time to receive the first 16 kB of a body, in milliseconds. Streams and uploads to buckets have none.
+        type: int
+        default: 30000
+      haproxy_failed_logins_per_source:
+        description: Maximum number of failed logins at Keycloak from one address in a minute. 0 for no limit.
+        type: int
+        default: 0
+      haproxy_ban_after:
+        description: >-
+          Number of requests in a minute that a limit or the WAF refuses, after which their address is banned on all
+          edge hosts. 0 for no bans.
+        type: int
+        default: 0
+      haproxy_ban_seconds:
+        description: Length of the first ban of an address, of the second, and so on. The last one repeats.
+        type: list
+        elements: int
+        default: [60, 600, 3600, 86400]
+      haproxy_never_banned:
+        description: Networks that are never banned, by default the hosts, the controllers and the trusted proxies.
+        type: list
+        elements: str
+        default: >-
+          {{ [topology_addresses.values() | sort, topology_controller_networks, topology_trusted_proxies] | flatten }}
       haproxy_connect_timeout_ms:
         description: >-
           Maximum time to connect to an app host, including TLS, in milliseconds. Then HAProxy tries another host. A

@@ -35,6 +35,18 @@ __haproxy_canary_shares: "{{ haproxy_canary_percents }}"
 __haproxy_services: "{{ topology_services | selectattr('kind', 'equalto', 'web') + topology_host_services }}"
 __haproxy_routes: "{{ __haproxy_services | freehold.platform.edge_routes }}"
 __haproxy_backends: "{{ __haproxy_services | freehold.platform.edge_backends }}"
+__haproxy_bans: "{{ haproxy_ban_after | int > 0 }}"
+__haproxy_peers_port: "{{ topology_ports.haproxy_peers | default(8407) }}"
+# Keycloak answers a wrong password in its form with 200, and a right one with a redirect.
+__haproxy_login_limits: >-
+  {{ [{'max': haproxy_failed_logins_per_source, 'count': 'failed_logins', 'method': 'POST'}]
+     | product([{'path': topology_issuer | urlsplit('path') ~ '/login-actions/authenticate', 'statuses': [200]},
+                {'path': topology_issuer | urlsplit('path') ~ '/protocol/openid-connect/token', 'statuses': [400, 401]}])
+     | map('combine') if haproxy_failed_logins_per_source | int > 0 else [] }}
+__haproxy_all_limits: >-
+  {{ (topology_services + [{'name': 'identity', 'routes': true, 'limits': __haproxy_login_limits}])
+     | freehold.platform.edge_limits }}
+__haproxy_limits: "{{ __haproxy_all_limits.limits }}"
 __haproxy_wafs: >-
   {{ topology_services | freehold.platform.wafs | rejectattr('problems')
      | map('freehold.platform.with_shapes', [inventory_dir, role_path | dirname]) }}
@@ -59,8 +71,7 @@ __haproxy_errors:
   - {status: 404, title: Not Found, detail: No service answers at this address.}
   - {status: 408, title: Request Timeout, detail: The request did not arrive in time.}
   - {status: 413, title: Content Too Large, detail: The request body is too large for this address.}
-  - {status: 429, title: Too Many Requests, detail: Too many requests or connections from your IP address.,
-     retry_after: 10}
+  - {status: 429, title: Too Many Requests, detail: Too many requests or connections. Try again later.}
   - {status: 500, title: Internal Server Error, detail: The edge could not process the request.}
   - {status: 502, title: Bad Gateway, detail: The service sent an invalid response.}
   - {status: 503, title: Service Unavailable, detail: No host can handle the request at the moment., retry_after: 1}
@@ -103,7 +114,24 @@ __haproxy_acme_files:
   - {src: public-certificate.service.j2, dest: /etc/systemd/system/public-certificate.service}
   - {src: public-certificate.timer.j2, dest: /etc/systemd/system/public-certificate.timer}
 
+__haproxy_bad_networks: "{{ haproxy_never_banned | freehold.platform.not_ipv4_networks }}"
 __haproxy_rules:
+  - that: __haproxy_all_limits.problems | length == 0
+    msg: "services: {{ __haproxy_all_limits.problems | join('. ') }}."
+  - that: not __haproxy_bans or __haproxy_bad_networks | length == 0
+    msg: >-
+      haproxy_never_banned must have IPv4 networks such as 192.0.2.0/24 (it has
+      {{ __haproxy_bad_networks | unique | join(', ') }}).
+  - that: topology_trusted_proxies | select('search', '/0$') | length == 0
+    msg: >-
+      topology_trusted_proxies must have only the networks of your proxies (it has every address). Otherwise each client
+      can choose its address.
+  - that: haproxy_ban_seconds | length > 0 and haproxy_ban_seconds | map('int') | reject('in', range(1, 1209601)) == []
+    msg: >-
+      haproxy_ban_seconds must be a list of times from 1 to 1209600, which is two weeks (it is
+      {{ haproxy_ban_seconds | join(', ') }}).
+  - that: haproxy_body_timeout_ms >= 1000
+    msg: "haproxy_body_timeout_ms must be at least 1000 (it is {{ haproxy_body_timeout_ms }})."
   - that: haproxy_certificate == '' or haproxy_certificate is file
     msg: >-
       haproxy_certificate must be a PEM file on the controller, with private key, certificate and chain

@@ -50,6 +50,8 @@ topology_tier_networks: >-
      | map('map', 'extract', topology_addresses) | map('map', 'regex_replace', '$', '/32'))) }}
 # Networks from which Ansible connects. They have access to SSH, and can push images.
 topology_controller_networks: []
+# Networks of load balancers or a CDN in front of the edge, whose header X-Forwarded-For names the client.
+topology_trusted_proxies: []
 # People with accounts of their own on the hosts, the dashboards and the log search (docs/how-to/access.md).
 topology_operators: []
 # The same with all keys, for roles to read.
@@ -99,6 +101,7 @@ topology_ports:
   postgres_exporter: 9187
   haproxy_metrics: 8405
   host_proxy_metrics: 8406
+  haproxy_peers: 8407
   rabbitmq_prometheus: 15691
   prometheus: 9090
   alertmanager: 9093
@@ -173,6 +176,18 @@ topology_access:
   - {from: [app], to: jaeger, ports: [4318], why: traces of the services}
   - {from: [edge, app, data, ops, replica, shard, broker], to: loki, ports: [9428], why: logs of all hosts}
   - {from: [ops], to: alertmanager, ports: [9093, 9094], why: alerts and Alertmanager's cluster}
+
+# More rows, each only if the variable that it names in `with` is set.
+topology_optional_access:
+  - {from: [edge], to: edge, ports: [8407], why: bans, with: haproxy_ban_after}
+topology_all_access: >-
+  {%- set rows = topology_access | list -%}
+  {%- for row in topology_optional_access
+        if lookup('ansible.builtin.vars', row.with, default='') | string | lower
+        not in ['', '0', 'false', 'no', 'off', 'none', '[]', '{}'] -%}
+  {%- set _ = rows.append(row) -%}
+  {%- endfor -%}
+  {{ rows }}
 
 # Targets that containers can connect to, by their names for `egress`:
 # - `gateway`: the gateway of the service's own network, where the host proxy listens

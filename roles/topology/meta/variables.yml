@@ -113,6 +113,13 @@ argument_specs:
         type: list
         elements: str
         default: []
+      topology_trusted_proxies:
+        description: >-
+          Networks of load balancers or a CDN in front of the edge. Only from them, the header C(X-Forwarded-For) gives
+          the client's address.
+        type: list
+        elements: str
+        default: []
       topology_operators:
         description: >-
           People with accounts of their own on the hosts, the dashboards and the log search. Each has C(name), C(role),
@@ -176,6 +183,7 @@ argument_specs:
           postgres_exporter: 9187
           haproxy_metrics: 8405
           host_proxy_metrics: 8406
+          haproxy_peers: 8407
           rabbitmq_prometheus: 15691
           prometheus: 9090
           alertmanager: 9093
@@ -450,6 +458,24 @@ argument_specs:
             description: Reason for the access. It becomes the comment of the firewall rule.
             type: str
             required: true
+      topology_optional_access:
+        description: More rows for C(topology_access). Each applies only if the variable that it names in C(with) is set.
+        type: list
+        elements: dict
+        default:
+          - {from: [edge], to: edge, ports: [8407], why: bans, with: haproxy_ban_after}
+      topology_all_access:
+        description: The rows of both that apply, for roles to read.
+        type: list
+        elements: dict
+        default: >-
+          {%- set rows = topology_access | list -%}
+          {%- for row in topology_optional_access
+                if lookup('ansible.builtin.vars', row.with, default='') | string | lower
+                not in ['', '0', 'false', 'no', 'off', 'none', '[]', '{}'] -%}
+          {%- set _ = rows.append(row) -%}
+          {%- endfor -%}
+          {{ rows }}
       topology_endpoints:
         description: Targets that containers can connect to, by their names for C(egress) in C(services).
         type: dict
@@ -525,6 +551,9 @@ argument_specs:
             description: Name with which the edge requests it.
             type: str
             required: true
+          limits:
+            description: Limits for its requests, errors, failed logins and connections (docs/how-to/limits.md).
+            type: raw
           waf:
             description: >-
               Web application firewall for its routes: C(off), C(report) or C(block), or a mapping with C(mode),

@@ -23,3 +23,9 @@ topology_state_dir: "{{ inventory_dir }}/../../.state/{{ inventory_dir | basenam
 topology_service_images: >-
   {{ lookup('ansible.builtin.file', topology_state_dir ~ '/images.json') | from_json
      if (topology_state_dir ~ '/images.json') is file else {} }}
+
+# Against abuse from one address (docs/how-to/limits.md). With a load balancer or a CDN in front of the edge, also set
+# topology_trusted_proxies.
+haproxy_failed_logins_per_source: 60
+haproxy_ban_after: 200
+firewall_new_connections_per_source: 200

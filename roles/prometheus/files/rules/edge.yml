@@ -53,6 +53,16 @@ groups:
           summary: The WAF blocks {{ $value | humanize }} requests a second, which is more than 5 % of all.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge"
           runbook: docs/runbooks/WafBlocksMany.md
+      - alert: LimitsRefuseMany
+        expr: >-
+          sum(rate(haproxy_backend_http_responses_total{job="haproxy", proxy=~"limited|banned"}[5m])) > 0.1
+          > 0.05 * sum(rate(haproxy_frontend_http_responses_total{job="haproxy", proxy="users"}[5m]))
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Limits refuse {{ $value | humanize }} requests a second, which is more than 5 % of all.
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge"
+          runbook: docs/runbooks/LimitsRefuseMany.md
       - alert: HaproxyConnectionsFull
         expr: haproxy_process_current_connections / haproxy_process_max_connections > 0.8
         for: 1m
