@@ -11,7 +11,7 @@ PYTHON ?= $(shell /usr/bin/python3 -c 'import sys; sys.exit(sys.version_info < (
 FREEHOLD := FREEHOLD_MAKE=1 .venv/bin/python -m freehold
 COMMANDS := up prepare secrets validate preflight converge down clean \
   status logs ssh shell run deploy deploy-key history autoscale orders token bucket psql import remove cost prices \
-  access invite waf bans update drain resume replace-ca upgrade-postgres backup backups restore \
+  access invite waf bans purge update drain resume replace-ca upgrade-postgres backup backups restore \
   test test-full bench drill docs dashboards
 TIERS := test-lint test-app test-roles test-system test-vm
 

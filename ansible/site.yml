@@ -316,16 +316,23 @@
   any_errors_fatal: true
   gather_facts: false
   pre_tasks:
-    - name: Run the WAF while a service has one
+    - name: Run the WAF and the cache while a service uses them
       ansible.builtin.include_role:
-        name: waf
-      when: topology_services | freehold.platform.wafs | length > 0 or ansible_facts['ansible_local']['waf'] is defined
+        name: "{{ __site_part }}"
+      loop: [waf, edge_cache]
+      loop_control:
+        loop_var: __site_part
+      when: __site_uses[__site_part] or __site_part in ansible_facts['ansible_local'] | default({})
+      vars:
+        __site_uses:
+          waf: "{{ topology_services | freehold.platform.wafs | length > 0 }}"
+          edge_cache: "{{ topology_services | freehold.platform.uses_cache(topology_cached_buckets) }}"
   roles:
     - role: haproxy
     - role: keepalived
 
 - name: Stop the WAF if no service has one any more
-  hosts: unused_waf
+  hosts: "{{ groups['unused_waf'] | default('!all') }}"
   strategy: freehold.platform.freehold
   force_handlers: true
   become: true
@@ -335,6 +342,19 @@
     - name: Stop it
       ansible.builtin.include_role:
         name: waf
+        tasks_from: remove.yml
+
+- name: Stop the cache if no service uses it any more
+  hosts: "{{ groups['unused_edge_cache'] | default('!all') }}"
+  strategy: freehold.platform.freehold
+  force_handlers: true
+  become: true
+  any_errors_fatal: true
+  gather_facts: false
+  tasks:
+    - name: Stop it
+      ansible.builtin.include_role:
+        name: edge_cache
         tasks_from: remove.yml
 
 - name: Configure Alertmanager

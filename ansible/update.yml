@@ -143,7 +143,7 @@
          oauth2-proxy.service, openbao.service]
       - [patroni.service, rabbitmq-server.service, freehold-valkey.target, "valkey-server@*.service",
          "valkey-own@*.service", docker-registry.service]
-      - [waf.service, pgbouncer.service, etcd.service, epmd.socket, epmd.service, swift.service,
+      - [waf.service, edge-cache.service, pgbouncer.service, etcd.service, epmd.socket, epmd.service, swift.service,
          swift-gateway.service, host-proxy.service, jaeger.service, victorialogs.service, "prometheus*.service",
          host-figures.service, syslog-ng.service]
   roles:

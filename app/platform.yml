@@ -5,6 +5,7 @@ sample_shop_enabled: true
 sample_shop_encryption: local
 sample_shop_receipts: false
 sample_shop_waf: "off"
+sample_shop_cache: false
 
 topology_order_services:
   - name: orders-api
@@ -45,9 +46,10 @@ topology_order_services:
       - {path: /v1/orders/, end: /events/, method: GET, timeout_ms: 0}
       # A busy host may accept no connection in time.
       - {path: /v1/, timeout_ms: 2000, retries: 3}
+      - {path: /v1/products, timeout_ms: 2000, retries: 3, cache: "{{ sample_shop_cache | bool and 'anonymous' }}"}
       # Pages for browsers. A login code works only once, so its route has one long attempt, which waits for Keycloak.
       - {path: /, exact: true, timeout_ms: 2000, retries: 3}
-      - {path: /static/, timeout_ms: 2000, retries: 3}
+      - {path: /static/, timeout_ms: 2000, retries: 3, cache: "{{ sample_shop_cache | bool and 'everybody' }}"}
       - {path: /docs, timeout_ms: 2000, retries: 3}
       - {path: /login, timeout_ms: 2000, retries: 3}
       - {path: /login/callback, timeout_ms: 8000, retries: 0}

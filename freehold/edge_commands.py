@@ -6,7 +6,7 @@ import rich_click as click
 
 from freehold.command import Command
 from freehold.options import INVENTORY, JSON, SINCE
-from freehold.parameters import Argument, OneOf, Option
+from freehold.parameters import Argument, OneOf, Option, Text
 
 PANEL = "Operate"
 _ACTIONS = {"report": "Count the requests that the WAF blocked or would block, by service, field and rule."}
@@ -20,6 +20,23 @@ _ACTION = Argument(
     help="Always report.",
 )
 _LIFT = Option(["--lift"], envvar="LIFT", default="", example="192.0.2.7", help="Address whose ban ends.")
+_PATH = Option(
+    ["--path"],
+    envvar="URL_PATH",
+    type=Text("path", r"(/[A-Za-z0-9._~!$&()*+,;=:@%/-]*)?", "be the path of a URL, without a query"),
+    default="",
+    example="/v1/products/*",
+    help="Path of the responses, with any query. * is any text.",
+)
+_TAG = Option(
+    ["--tag"],
+    envvar="TAG",
+    type=Text("tag", r"[A-Za-z0-9._:/=-]*", "contain only letters, digits and ._:/=-"),
+    default="",
+    example="catalogue",
+    is_usual=False,
+    help="Word in the header Cache-Tag of the responses.",
+)
 
 
 @click.command("waf", cls=Command, panel=PANEL, params=[_ACTION, SINCE, JSON, INVENTORY])
@@ -41,4 +58,14 @@ def _bans(inventory: str, lift: str, as_json: bool) -> None:
         bans.show(inventory, as_json=as_json)
 
 
-COMMANDS = (_waf, _bans)
+@click.command("purge", cls=Command, panel=PANEL, params=[_PATH, _TAG, INVENTORY])
+def _purge(inventory: str, path: str, tag: str) -> None:
+    """Remove responses from the cache of all edge hosts, by path or by tag."""
+    from freehold import purge
+
+    if not (path or tag):
+        raise click.UsageError("Give a path or a tag. The path /* removes everything.")
+    purge.run(inventory, path, tag)
+
+
+COMMANDS = (_waf, _bans, _purge)

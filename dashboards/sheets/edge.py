@@ -19,7 +19,7 @@ def dashboard() -> Dashboard:
         [
             Row("Health", [probe(), certificate(), address(), busy(), connections()]),
             Row("Requests", [answers(), failures(), seconds(), bytes_moved()]),
-            Row("Protection", [inspected(), limited()]),
+            Row("WAF, limits and cache", [inspected(), limited(), cached()]),
             Row("Connections to the app hosts", [servers(), sessions(), queued(), repeated(), refused()]),
             Row("Certificates of all hosts", [certificates()]),
         ],
@@ -168,6 +168,16 @@ def limited() -> Panel:
         "Requests that got a 429. New connections of banned addresses are closed before a request, and not counted.",
         Query(_rate("http_responses", "limited"), "above a limit"),
         Query(_rate("http_responses", "banned"), "banned"),
+        unit=look.REQUESTS,
+    )
+
+
+def cached() -> Panel:
+    return look.lines(
+        "Cache",
+        "Requests to cached routes, and those that HAProxy's cache of one second answered. Varnish got the others.",
+        Query(_rate("http_responses", "cache"), "all"),
+        Query(_rate("http_cache_hits", "cache"), "answered by HAProxy"),
         unit=look.REQUESTS,
     )
 

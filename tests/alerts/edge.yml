@@ -501,3 +501,32 @@ tests:
       - eval_time: 21m
         alertname: LimitsRefuseMany
         exp_alerts: []
+  - name: "CacheDown: Varnish does not answer"
+    interval: 15s
+    input_series:
+      - series: 'haproxy_server_status{instance="edge1", job="haproxy", proxy="cache", server="local", state="UP"}'
+        values: '0x100'
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: CacheDown
+        exp_alerts:
+          - exp_labels:
+              instance: "edge1"
+              job: "haproxy"
+              proxy: "cache"
+              server: "local"
+              severity: "warning"
+              state: "UP"
+            exp_annotations:
+              dashboard: "/d/freehold-edge?var-host=edge1"
+              runbook: "docs/runbooks/CacheDown.md"
+              summary: "The cache on edge1 does not answer (0 servers are up), so the services get all its requests."
+  - name: "CacheDown: during a restart"
+    interval: 15s
+    input_series:
+      - series: 'haproxy_server_status{instance="edge1", job="haproxy", proxy="cache", server="local", state="UP"}'
+        values: '0x8 1x100'
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: CacheDown
+        exp_alerts: []

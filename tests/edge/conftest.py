@@ -18,12 +18,12 @@ from tests.support.site import Site
 SERVICES = [
     {
         "name": "echo",
-        "routes": [{"path": "/echo/"}],
+        "routes": [{"path": "/echo/"}, {"path": "/echo/public/", "cache": "everybody"}],
         "waf": {"mode": "block", "ignore": ["json.files.*.code", "post[body]", "header.X-Filter", "cookie.draft"]},
     },
     {
         "name": "watched",
-        "routes": [{"path": "/watched/"}],
+        "routes": [{"path": "/watched/"}, {"path": "/watched/cached/", "cache": "anonymous"}],
         "waf": "report",
         "limits": [
             {"path": "/watched/few", "max": 3, "seconds": 5},
@@ -38,6 +38,9 @@ BAN_AFTER, BAN_SECONDS, BODY_SECONDS, FAILED_LOGINS, NEW_CONNECTIONS = 30, (5, 1
 PROXY, STRANGERS = 199, iter(range(200, 240))
 SETTINGS = {
     "sample_shop_waf": "block",
+    "sample_shop_cache": True,
+    "topology_cached_buckets": {"pictures": 300},
+    "edge_cache_size_mb": 64,
     "haproxy_requests_per_source": 2000,
     "haproxy_ban_after": BAN_AFTER,
     "haproxy_ban_seconds": BAN_SECONDS,

@@ -1,6 +1,7 @@
 """A service that answers each request with what it got, and with a number that no other answer has.
 
 The query chooses the status, and headers of the answer: `?status=401&Cache-Control=public`. `size` adds bytes.
+The header X-Status chooses the status for the same address.
 """
 
 from __future__ import annotations
@@ -26,7 +27,7 @@ class Handler(BaseHTTPRequestHandler):
         got = {"path": self.path, "headers": {name.lower(): value for name, value in self.headers.items()}}
         more = {"length": len(body), "number": uuid.uuid4().hex, "padding": "x" * int(query.get("size", 0))}
         content = json.dumps(got | more).encode()
-        self.send_response(int(query.get("status", 200)))
+        self.send_response(int(self.headers.get("X-Status") or query.get("status", 200)))
         for name in HEADERS:
             if name in query:
                 self.send_header(name, query[name])

@@ -297,7 +297,8 @@ autoscaler:
 haproxy:
   - change: {limits: [{maximum: 5, by: user, path: login}, {max: 1, statuses: [401]}, 5]}
     says: ["limit 1 of orders-api can have max, seconds", "`max` of limit 1 of orders-api must be from 1 to",
-           "`by` of limit 1 of orders-api must be one of client, token, all (it is user)", "such as /login (it is login)",
+           "`by` of limit 1 of orders-api must be one of client, token, all (it is user)",
+           "such as /login (it is login)",
            "`statuses` of limit 2 of orders-api must be left out", "limit 3 of orders-api must be a mapping"]
   - change: {limits: "{{ [{'max': 1}] * 9 }}"}
     says: ["orders-api can have at most 8 `limits` (it has 9)"]
@@ -470,3 +471,9 @@ waf:
     says: ["has no effect without `routes`", "must be a document of OpenAPI 3"]
   - vars: {waf_rules_dir: rules, waf_workers: 0}
     says: [waf_rules_dir must be an absolute path, waf_workers must be at least 1 (it is 0)]
+edge_cache:
+  - change: {routes: [{path: /a, cache: true}, {path: /b, cache: false}]}
+    says: ["`cache` of the route /a of orders-api must be one of off, anonymous, everybody (it is true)"]
+  - vars: {topology_cached_buckets: {backups: 5m}, edge_cache_size_mb: 1}
+    says: [must name public buckets (it has backups), must give each bucket a number of seconds,
+           edge_cache_size_mb must be at least 64 (it is 1)]

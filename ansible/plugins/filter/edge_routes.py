@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
 DEFAULT_TIMEOUT_MS = 2000
 DEFAULT_RETRIES = 1
+CACHES = ("anonymous", "everybody")
 
 
 def edge_routes(services: list[dict[str, Any]]) -> list[dict[str, Any]]:
@@ -23,6 +25,7 @@ def edge_routes(services: list[dict[str, Any]]) -> list[dict[str, Any]]:
             "end": str(route.get("end") or ""),
             "method": str(route.get("method") or "").upper(),
             "backend": _backend(service, route),
+            "cache": _cache(route),
         }
         for service in services
         for route in service.get("routes") or []
@@ -68,6 +71,28 @@ def longest_request_ms(backends: list[dict[str, Any]], stream_ms: int) -> int:
     return int(max([stream_ms, *((one["timeout_ms"] or stream_ms) * (one["retries"] + 1) for one in backends)]))
 
 
+def uses_cache(services: list[dict[str, Any]], buckets: dict[str, Any]) -> bool:
+    """Return whether a route or a bucket is cached."""
+    return bool(buckets) or any(_cache(route) for service in services for route in service.get("routes") or [])
+
+
+def cache_problems(services: list[dict[str, Any]]) -> list[str]:
+    """Return a message for each route with a wrong `cache`."""
+    return [
+        f"`cache` of the route {route['path']} of {service['name']} must be one of off, {', '.join(CACHES)} "
+        f"(it is {_cache(route)})"
+        for service in services
+        for route in service.get("routes") or []
+        if _cache(route) not in ("", *CACHES)
+    ]
+
+
+def _cache(route: object) -> str:
+    # YAML reads `off` as false. Routes that are no mappings are refused by their type.
+    given = str((isinstance(route, Mapping) and route.get("cache")) or "off").strip().lower()
+    return "" if given == "off" else given
+
+
 def _backend(service: dict[str, Any], route: dict[str, Any]) -> str:
     return f"{service['name']}_{_timeout(route)}_{_retries(route)}" + (
         "_retry_posts" if route.get("retry_posts") else ""
@@ -87,4 +112,10 @@ class FilterModule:
 
     def filters(self) -> dict[str, Any]:
         """Return the filters by name."""
-        return {"edge_routes": edge_routes, "edge_backends": edge_backends, "longest_request_ms": longest_request_ms}
+        return {
+            "edge_routes": edge_routes,
+            "edge_backends": edge_backends,
+            "longest_request_ms": longest_request_ms,
+            "uses_cache": uses_cache,
+            "cache_problems": cache_problems,
+        }

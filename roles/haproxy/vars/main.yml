@@ -41,12 +41,14 @@ __haproxy_peers_port: "{{ topology_ports.haproxy_peers | default(8407) }}"
 __haproxy_login_limits: >-
   {{ [{'max': haproxy_failed_logins_per_source, 'count': 'failed_logins', 'method': 'POST'}]
      | product([{'path': topology_issuer | urlsplit('path') ~ '/login-actions/authenticate', 'statuses': [200]},
-                {'path': topology_issuer | urlsplit('path') ~ '/protocol/openid-connect/token', 'statuses': [400, 401]}])
+                {'path': topology_issuer | urlsplit('path') ~ '/protocol/openid-connect/token',
+                 'statuses': [400, 401]}])
      | map('combine') if haproxy_failed_logins_per_source | int > 0 else [] }}
 __haproxy_all_limits: >-
   {{ (topology_services + [{'name': 'identity', 'routes': true, 'limits': __haproxy_login_limits}])
      | freehold.platform.edge_limits }}
 __haproxy_limits: "{{ __haproxy_all_limits.limits }}"
+__haproxy_caches: "{{ topology_services | freehold.platform.uses_cache(topology_cached_buckets) }}"
 __haproxy_wafs: >-
   {{ topology_services | freehold.platform.wafs | rejectattr('problems')
      | map('freehold.platform.with_shapes', [inventory_dir, role_path | dirname]) }}

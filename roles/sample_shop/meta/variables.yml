@@ -15,6 +15,9 @@ argument_specs:
           C(both) writes with the first and reads with both; use it between the two (app/docs/operations.md).
         type: str
         choices: [local, both, platform]
+      sample_shop_cache:
+        description: Whether the edge caches the catalogue and the static files.
+        type: bool
       sample_shop_waf:
         description: Mode of the WAF for the shop, C(off), C(report) or C(block).
         type: raw

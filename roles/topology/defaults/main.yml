@@ -117,9 +117,8 @@ topology_host_proxy_metrics: >-
                     | product([topology_ports.host_proxy_metrics | default(8406)]))) }}
 
 # On an edge host, HAProxy passes some requests through other programs. It finds their sockets in this folder, which is
-# its root, and they return the requests to its own socket.
+# its root, and they return the requests to its own socket there, inner.sock.
 topology_edge_sockets: /var/lib/haproxy
-topology_edge_inner_socket: /run/haproxy/inner.sock
 
 # Number of the tiers app, data and ops that share this host. Each of them gets an equal part of its memory.
 topology_memory_parts: "{{ [['app', 'data', 'ops'] | intersect(group_names) | length, 1] | max }}"
@@ -249,7 +248,10 @@ topology_log_search_hosts: >-
 # Buckets with the S3 API (docs/how-to/buckets.md).
 topology_buckets: "{{ topology_application.topology_buckets | default([]) }}"
 
-# The same, and the buckets that services need.
+# Public buckets whose objects the edge caches, each with a time in seconds (docs/how-to/cache.md).
+topology_cached_buckets: {}
+
+# Those of topology_buckets, and the buckets that services need.
 topology_all_buckets: "{{ topology_buckets + topology_needs.buckets }}"
 
 # Secret key of each bucket. Its access key is `NAME:freehold`.

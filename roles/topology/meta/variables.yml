@@ -200,13 +200,9 @@ argument_specs:
              | combine(dict(groups['edge'] | default([])
                             | product([topology_ports.host_proxy_metrics | default(8406)]))) }}
       topology_edge_sockets:
-        description: HAProxy's root folder on the edge hosts, with the sockets of the programs that it passes requests to.
+        description: HAProxy's root folder on the edge hosts, with the sockets of the WAF and the cache.
         type: str
         default: /var/lib/haproxy
-      topology_edge_inner_socket:
-        description: Socket to which these programs return the requests.
-        type: str
-        default: /run/haproxy/inner.sock
       topology_memory_parts:
         description: >-
           Number of the tiers C(app), C(data) and C(ops) that share this host. Each of them gets an equal part of its
@@ -459,7 +455,7 @@ argument_specs:
             type: str
             required: true
       topology_optional_access:
-        description: More rows for C(topology_access). Each applies only if the variable that it names in C(with) is set.
+        description: More rows for C(topology_access). Each applies only if the variable in its C(with) is set.
         type: list
         elements: dict
         default:
@@ -551,14 +547,6 @@ argument_specs:
             description: Name with which the edge requests it.
             type: str
             required: true
-          limits:
-            description: Limits for its requests, errors, failed logins and connections (docs/how-to/limits.md).
-            type: raw
-          waf:
-            description: >-
-              Web application firewall for its routes: C(off), C(report) or C(block), or a mapping with C(mode),
-              C(openapi) and C(ignore) (docs/how-to/waf.md).
-            type: raw
           hosts:
             description: Inventory group whose hosts run it.
             type: str
@@ -621,6 +609,10 @@ argument_specs:
             description: Whether everybody can read its objects, at C(/files/NAME/KEY).
             type: bool
             default: false
+      topology_cached_buckets:
+        description: "Public buckets whose objects the edge caches, each with a time in seconds: C({pictures: 300})."
+        type: dict
+        default: {}
       topology_all_buckets:
         description: The entries of C(topology_buckets) and the buckets that services need, for roles to read.
         type: list
@@ -1225,10 +1217,23 @@ argument_specs:
                   all instead.
                 type: int
                 default: 1
+              cache:
+                description: >-
+                  Whether the edge caches public responses: C(off), C(anonymous) for requests without cookies and
+                  tokens, or C(everybody) for all, without these headers (docs/how-to/cache.md).
+                type: raw
               retry_posts:
                 description: Whether HAProxy may retry a POST that has an C(Idempotency-Key).
                 type: bool
                 default: false
+          limits:
+            description: Limits for its requests, errors, failed logins and connections (docs/how-to/limits.md).
+            type: raw
+          waf:
+            description: >-
+              Web application firewall for its routes: C(off), C(report) or C(block), or a mapping with C(mode),
+              C(openapi) and C(ignore) (docs/how-to/waf.md).
+            type: raw
           scaling:
             description: >-
               Policy for the number of replicas over all hosts, which then follows the load. It is calculated as by the

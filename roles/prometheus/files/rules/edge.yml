@@ -53,6 +53,16 @@ groups:
           summary: The WAF blocks {{ $value | humanize }} requests a second, which is more than 5 % of all.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge"
           runbook: docs/runbooks/WafBlocksMany.md
+      - alert: CacheDown
+        expr: haproxy_server_status{job="haproxy", proxy="cache", server="local", state="UP"} == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The cache on {{ $labels.instance }} does not answer ({{ $value }} servers are up), so the services get all
+            its requests.
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge?var-host={{ $labels.instance }}"
+          runbook: docs/runbooks/CacheDown.md
       - alert: LimitsRefuseMany
         expr: >-
           sum(rate(haproxy_backend_http_responses_total{job="haproxy", proxy=~"limited|banned"}[5m])) > 0.1

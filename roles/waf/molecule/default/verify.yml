@@ -35,7 +35,7 @@
         waf_lines: "{{ (waf_audit.stdout_lines | select('match', '{') | map('from_json'))[-2:] }}"
 
     - name: Check that only a request that fits the document skips the rule engine
-      ansible.builtin.command: journalctl --unit=haproxy --output=cat --grep={{ waf_answers.results[item].x_request_id }}
+      ansible.builtin.command: journalctl -u haproxy --output=cat --grep={{ waf_answers.results[item].x_request_id }}
       changed_when: false
       register: waf_logged
       failed_when: "waf_logged.rc != 0 or ('\"backend\": \"waf\"' in waf_logged.stdout) != (item == 1)"

@@ -2,8 +2,8 @@
 
 `X-Test: app1=503 app2=slow` makes app1 answer 503, and app2 wait longer than an attempt at order intake may take.
 `recovering` is slow for the first four attempts. `empty` closes the connection, `stream` sends a line at once and
-another after three seconds, and `late` waits a quarter of a second. Every other answer is 200. The body is a JSON
-object with the request, and with the number of requests that have had the same X-Test-Id.
+another after three seconds, and `late` waits a quarter of a second. `public` may be cached. Every other answer is 200.
+The body is a JSON object with the request, and with the number of requests that have had the same X-Test-Id.
 """
 
 from __future__ import annotations
@@ -63,6 +63,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.wfile.write(b"8\r\n: last\n\n\r\n0\r\n\r\n")
             return
         self.send_response(int(wish) if wish.isdigit() else 200)
+        if wish == "public":
+            self.send_header("Cache-Control", "public, max-age=600")
         self.send_header("Content-Type", "application/json")
         self.send_header("Content-Length", str(len(content)))
         self.end_headers()

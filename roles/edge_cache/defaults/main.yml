@@ -1,0 +1,2 @@
+---
+edge_cache_size_mb: 512
