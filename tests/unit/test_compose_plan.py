@@ -45,6 +45,7 @@ def test_the_sample_application() -> None:
         ("healthcheck: {test: 'curl localhost:81/up || exit 1'}", {"health": "/up", "port": 81, "routes": []}),
         ("deploy: {replicas: 3, resources: {limits: {memory: 1.5G}}}", {"replicas": 2, "memory_mb": 1536}),
         ("mem_limit: 67108864, cpus: .5, scale: 0", {"memory_mb": 64, "cpus": 0.5, "replicas": 0}),
+        ("x-freehold: {waf: block, limits: [{max: 5}]}", {"waf": "block", "limits": [{"max": 5}]}),
         ("stop_grace_period: 1m30s", {"drain_seconds": 90}),
         ("command: sh -c 'a $$B', entrypoint: []", {"command": ["sh", "-c", "a $B"], "entrypoint": ["env"]}),
         ("volumes: ['v:/a/'], tmpfs: /run, x-freehold: {writable: [/a]}", {"writable": ["/a", "/run"]}),
