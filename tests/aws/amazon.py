@@ -14,8 +14,11 @@ from urllib.parse import parse_qsl
 import boto3
 import botocore.session
 from botocore.model import ServiceModel, Shape
+from moto.core.base_backend import BackendDict
 from moto.moto_server.werkzeug_app import DomainDispatcherApplication, create_backend_app
 from werkzeug.serving import make_server
+
+from tests.aws.gaps import Gaps
 
 REGION = "eu-central-1"
 _OWN = "freehold-test"
@@ -42,6 +45,7 @@ class Amazon:
     """A server that forgets all when it ends, and what it was asked."""
 
     requests: list[Request] = field(default_factory=list)
+    gaps: Gaps = field(default_factory=Gaps)
 
     def __post_init__(self) -> None:
         """Begin to serve on a free port of this machine."""
@@ -52,6 +56,9 @@ class Amazon:
             request = _read(environ, body)
             if request:
                 self.requests.append(request)
+                if own := self.gaps.answer(request.service, request.operation, request.parameters):
+                    start_response(own.status, [("x-amzn-ErrorType", own.error)] if own.error else [])
+                    return [own.body.encode()]
                 body = _as_moto_knows_it(request, body)
                 environ["CONTENT_LENGTH"] = str(len(body))
                 if request.operation == "DeleteLaunchTemplateVersions":
@@ -65,12 +72,13 @@ class Amazon:
             answer = answer.replace(b"<fromPort>-1</fromPort>", b"").replace(b"<toPort>-1</toPort>", b"")
             # And of a volume it says what it has not.
             answer = answer.replace(b"</size><availabilityZone>", _OF_VOLUMES)
+            answer = self.gaps.amend(request.operation, answer) if request else answer
             headers = [(name, value) for name, value in begun[1] if name.lower() != "content-length"]
             start_response(begun[0], [*headers, ("Content-Length", str(len(answer)))])
             return [answer]
 
         self._server = make_server("127.0.0.1", 0, recorded, threaded=True)
-        self._thread = threading.Thread(target=self._server.serve_forever, daemon=True)
+        self._thread = threading.Thread(target=self._server.serve_forever, args=(0.02,), daemon=True)
         self._thread.start()
 
     @property
@@ -98,6 +106,8 @@ class Amazon:
         """End, and forget."""
         self._server.shutdown()
         self._thread.join()
+        self._server.server_close()
+        BackendDict.reset()  # all servers of a process share moto's state
 
 
 def _as_moto_knows_it(request: Request, body: bytes) -> bytes:

@@ -11,10 +11,11 @@ from typing import Any
 import pytest
 
 from freehold import playbooks
-from tests.aws.amazon import Amazon
+from tests.aws.amazon import Amazon, complaints
+from tests.aws.modules import IMAGE as IMAGE  # noqa: PLC0414
+from tests.aws.modules import Modules
 
 ROOT = Path(__file__).resolve().parent.parent.parent
-IMAGE = "ami-03cf127a"  # one that the server has
 
 
 class Account:
@@ -81,7 +82,7 @@ def tags(thing: dict[str, Any]) -> dict[str, str]:
     return {tag["Key"]: tag["Value"] for tag in thing.get("Tags", [])}
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def account(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Account]:
     """Have an account in which somebody else has a network, and in which aws.yml has run once."""
     amazon = Amazon()
@@ -92,3 +93,14 @@ def account(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Account]:
     account.play("ansible/aws.yml")
     yield account
     amazon.close()
+
+
+@pytest.fixture
+def modules(monkeypatch: pytest.MonkeyPatch) -> Iterator[Modules]:
+    """Return an empty account for Freehold's own modules. All their requests must fit AWS's models."""
+    amazon = Amazon()
+    for name, value in amazon.environment.items():
+        monkeypatch.setenv(name, value)
+    yield Modules(amazon)
+    amazon.close()
+    assert complaints(amazon.requests) == set()

@@ -36,6 +36,7 @@
     name: "^{{ __fleet_aws_name }}-app$"
   register: __fleet_aws_group
 
+# AWS refuses the group until it knows the new role of the hosts, and its own role for groups.
 - name: Create the group of app hosts
   amazon.aws.autoscaling_group:
     name: "{{ __fleet_aws_name }}-app"
@@ -57,14 +58,19 @@
     tags:
       - {freehold: "{{ __fleet_aws_name }}", propagate_at_launch: true}
       - {tier: app, propagate_at_launch: true}
-    wait_for_instances: true
-    wait_timeout: 600
+    wait_for_instances: false
   vars:
     __fleet_aws_size: "{{ __fleet_aws_group.results | map(attribute='desired_capacity') | first | default(0) }}"
   register: __fleet_aws_grown
   until: __fleet_aws_grown is succeeded
   retries: 6
   delay: 10
+
+- name: Wait for the app hosts
+  freehold.platform.aws_group_wait:
+    region: "{{ fleet_aws_region }}"
+    name: "{{ __fleet_aws_name }}-app"
+    count: "{{ fleet_aws_app.min }}"
 
 # Hosts that started from them keep running.
 - name: Remove images that no new host starts from

@@ -18,7 +18,14 @@
         max_size: "{{ fleet_aws_app.max }}"
         metrics_collection: true
         suspend_processes: [AZRebalance]
-        wait_for_instances: true
+        wait_for_instances: false
+      when: fleet_hosts | int > __fleet_aws_before.instances | length
+
+    - name: Wait for the new hosts
+      freehold.platform.aws_group_wait:
+        region: "{{ fleet_aws_region }}"
+        name: "{{ __fleet_aws_name }}-app"
+        count: "{{ fleet_hosts }}"
       when: fleet_hosts | int > __fleet_aws_before.instances | length
 
     - name: List the app hosts again

@@ -1,0 +1,78 @@
+"""Answers that AWS gives and moto does not: quotas, failed launches, late visibility, and calls that moto lacks."""
+
+from __future__ import annotations
+
+import itertools
+import json
+import re
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+from typing import Any
+from xml.sax.saxutils import escape
+
+Parameters = Mapping[str, Any]
+
+
+@dataclass(frozen=True)
+class Answer:
+    """An HTTP response."""
+
+    body: str
+    status: str = "200 OK"
+    error: str = ""
+
+
+def refusal(service: str, code: str, message: str) -> Answer:
+    """Return an error in the protocol of a service."""
+    error = f"<Error><Code>{code}</Code><Message>{escape(message)}</Message></Error>"
+    bodies = {"ec2": f"<Response><Errors>{error}</Errors></Response>"}
+    bodies |= dict.fromkeys(("autoscaling", "iam"), f"<ErrorResponse>{error}</ErrorResponse>")
+    return Answer(bodies.get(service, json.dumps({"__type": code, "message": message})), "400 Bad Request", code)
+
+
+@dataclass
+class Gaps:
+    """The part of an account that moto does not keep. Tests change the fields."""
+
+    # vCPUs, Elastic IPs and VPCs.
+    quotas: dict[str, int] = field(default_factory=lambda: {"L-1216C47A": 32, "L-0263D0A3": 5, "L-F678F1CE": 5})
+    # While it is set, groups accept a size, have no instances, and fail another launch whenever somebody looks.
+    launch_error: str = ""
+    # Errors of the next calls of an operation, each with its code and message.
+    errors: dict[str, list[tuple[str, str]]] = field(default_factory=dict)
+    denied: set[str] = field(default_factory=set)
+    _activities: list[str] = field(default_factory=list)
+    _numbers: itertools.count[int] = field(default_factory=lambda: itertools.count(1))
+
+    def answer(self, service: str, operation: str, parameters: Parameters) -> Answer | None:
+        """Return the answer to a call, or None if moto gives it."""
+        if operation in self.denied:
+            code = "UnauthorizedOperation" if service == "ec2" else "AccessDenied"
+            return refusal(service, code, f"You are not authorized to perform {service}:{operation}")
+        if self.errors.get(operation):
+            return refusal(service, *self.errors[operation].pop(0))
+        own: dict[str, Callable[[Parameters], Answer]] = {
+            "GetServiceQuota": self._quota,
+            "DescribeScalingActivities": self._scaling_activities,
+        }
+        return own[operation](parameters) if operation in own else None
+
+    def amend(self, operation: str, body: bytes) -> bytes:
+        """Return moto's answer as AWS would give it."""
+        if operation == "DescribeAutoScalingGroups" and self.launch_error:
+            return re.sub(rb"<Instances>.*?</Instances>", b"<Instances/>", body, flags=re.DOTALL)
+        return body
+
+    def _quota(self, parameters: Parameters) -> Answer:
+        return Answer(json.dumps({"Quota": {"Value": float(self.quotas[parameters["QuotaCode"]])}}))
+
+    def _scaling_activities(self, _: Parameters) -> Answer:
+        if self.launch_error:
+            self._activities.append(
+                f"<member><ActivityId>{next(self._numbers)}</ActivityId><StatusCode>Failed</StatusCode>"
+                f"<StatusMessage>{escape(self.launch_error)}</StatusMessage></member>"
+            )
+        name, members = "DescribeScalingActivities", "".join(reversed(self._activities))
+        return Answer(
+            f"<{name}Response><{name}Result><Activities>{members}</Activities></{name}Result></{name}Response>"
+        )
