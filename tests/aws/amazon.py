@@ -28,6 +28,7 @@ _NO_VERSION_LEFT = (
     b"</DeleteLaunchTemplateVersionsResponse>"
 )
 _OF_VOLUMES = b"</size><snapshotId/><multiAttachEnabled>false</multiAttachEnabled><availabilityZone>"
+_CLIENTS = {"servicequotas": "service-quotas"}
 _SCOPE = re.compile(r"/([a-z0-9]+)/aws4_request")
 
 
@@ -142,7 +143,9 @@ def complaints(requests: Iterable[Request]) -> set[str]:
     models: dict[str, ServiceModel] = {}
     found: set[str] = set()
     for request in requests:
-        model = models.setdefault(request.service, session.get_service_model(request.service))
+        if request.service not in models:
+            models[request.service] = session.get_service_model(_CLIENTS.get(request.service, request.service))
+        model = models[request.service]
         if request.operation not in model.operation_names:
             found.add(f"{request.service} has no {request.operation}")
             continue

@@ -125,6 +125,23 @@ __fleet_aws_door_policy:
       Condition:
         StringEquals: {"aws:ResourceTag/freehold": "{{ __fleet_aws_name }}", "aws:ResourceTag/tier": edge}
 __fleet_aws_things: "arn:aws:ec2:{{ fleet_aws_region }}:{{ __fleet_aws_caller.account }}"
+# The permanent hosts. Their variables of this role have no defaults in `hostvars`.
+__fleet_aws_hosts: >-
+  {%- set found = [] -%}
+  {%- for name in __fleet_aws_permanent -%}
+  {%- set host = hostvars[name] -%}
+  {%- set _ = found.append({
+        'name': name, 'place': fleet_aws_zones[host.zone],
+        'instance_type': host.fleet_aws_instance_type | default(host.aws_instance_type) | default(''),
+        'addresses': [host.address, host.fleet_aws_second_address | default(host.aws_second_address) | default('')]
+                     | select | list}) -%}
+  {%- endfor -%}
+  {{ found }}
+__fleet_aws_permanent: >-
+  {{ groups | dict2items | selectattr('key', 'in', topology_tiers) | rejectattr('key', 'eq', 'app')
+     | map(attribute='value') | flatten | unique }}
+# Names of the Elastic IPs for the hosts' own connections.
+__fleet_aws_ways_out: "{{ [__fleet_aws_name] | product(fleet_aws_zones) | map('join', '-') }}"
 # Zones without a NAT gateway for their private hosts.
 __fleet_aws_missing: >-
   {{ __fleet_aws_made.results | selectattr('item.tier', 'eq', 'edge')

@@ -9,6 +9,14 @@
   delegate_to: localhost
   become: false
   block:
+    - name: Check the quotas, the instance types and the addresses before anything is created
+      freehold.platform.aws_room:
+        region: "{{ fleet_aws_region }}"
+        name: "{{ __fleet_aws_name }}"
+        hosts: "{{ __fleet_aws_hosts }}"
+        group: "{{ fleet_aws_app | combine({'places': fleet_aws_zones.values() | list}) }}"
+        elastic_ips: "{{ [topology_elastic_ip] + __fleet_aws_ways_out }}"
+
     # Before the network, which takes minutes: AWS needs time until a new role works everywhere.
     - name: Create the keys and the roles
       ansible.builtin.import_tasks: account.yml
