@@ -61,6 +61,8 @@ class Gaps:
         """Return moto's answer as AWS would give it."""
         if operation == "DescribeAutoScalingGroups" and self.launch_error:
             return re.sub(rb"<Instances>.*?</Instances>", b"<Instances/>", body, flags=re.DOTALL)
+        if operation == "DescribeLaunchTemplateVersions":
+            return body.replace(b"<metadataOptions>", b"<metadataOptions><state>applied</state>")
         return body
 
     def _quota(self, parameters: Parameters) -> Answer:

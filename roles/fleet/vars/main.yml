@@ -159,6 +159,28 @@ __fleet_aws_image: "{{ fleet_image_roles.app | freehold.platform.aws_image(fleet
 __fleet_aws_own_image: >-
   {{ __fleet_aws_images.images | selectattr('tags.base', 'eq', fleet_aws_image) | sort(attribute='creation_date')
      | map(attribute='image_id') | last | default('') }}
+__fleet_aws_launch:
+  image_id: "{{ __fleet_aws_own_image or fleet_aws_image }}"
+  instance_type: "{{ fleet_aws_app.instance_type }}"
+  key_name: "{{ __fleet_aws_name }}"
+  iam_instance_profile: "{{ __fleet_aws_role }}-app"
+  security_group_ids: ["{{ __fleet_aws_groups.app }}"]
+  metadata_options: {http_tokens: required, http_endpoint: enabled, http_put_response_hop_limit: 1}
+  block_device_mappings:
+    - device_name: /dev/xvda
+      ebs:
+        volume_size: "{{ fleet_aws_app.disk_gb }}"
+        volume_type: gp3
+        encrypted: true
+        kms_key_id: "{{ __fleet_aws_key.key_arn }}"
+        delete_on_termination: true
+  tag_specifications:
+    - {resource_type: instance, tags: "{{ __fleet_aws_tags | combine({'tier': 'app'}) }}"}
+    - {resource_type: volume, tags: "{{ __fleet_aws_tags | combine({'tier': 'app'}) }}"}
+__fleet_aws_launch_checksum: "{{ __fleet_aws_launch | to_json(sort_keys=true) | hash('sha256') }}"
+__fleet_aws_latest: >-
+  {{ __fleet_aws_templates.launch_templates | map(attribute='versions') | flatten | sort(attribute='version_number')
+     | last | default({}) }}
 __fleet_aws_app_filters:
   "tag:freehold": "{{ __fleet_aws_name }}"
   "tag:tier": app

@@ -7,29 +7,29 @@
     filters: {"tag:freehold": "{{ __fleet_aws_name }}", state: available}
   register: __fleet_aws_images
 
+- name: Look for the launch template of the app hosts
+  amazon.aws.ec2_launch_template_info:
+    filters: {launch-template-name: "{{ __fleet_aws_name }}-app"}
+  register: __fleet_aws_templates
+
+# AWS can return more fields than it was given, for which the module would add a version in each run. So the checksum
+# in the description decides.
 - name: Create the launch template of the app hosts
   amazon.aws.ec2_launch_template:
     name: "{{ __fleet_aws_name }}-app"
-    image_id: "{{ __fleet_aws_own_image or fleet_aws_image }}"
-    instance_type: "{{ fleet_aws_app.instance_type }}"
-    key_name: "{{ __fleet_aws_name }}"
-    iam_instance_profile: "{{ __fleet_aws_role }}-app"
-    security_group_ids: ["{{ __fleet_aws_groups.app }}"]
-    metadata_options: {http_tokens: required, http_endpoint: enabled, http_put_response_hop_limit: 1}
-    block_device_mappings:
-      - device_name: /dev/xvda
-        ebs:
-          volume_size: "{{ fleet_aws_app.disk_gb }}"
-          volume_type: gp3
-          encrypted: true
-          kms_key_id: "{{ __fleet_aws_key.key_arn }}"
-          delete_on_termination: true
-    tag_specifications:
-      - resource_type: instance
-        tags: "{{ __fleet_aws_tags | combine({'tier': 'app'}) }}"
-      - resource_type: volume
-        tags: "{{ __fleet_aws_tags | combine({'tier': 'app'}) }}"
+    version_description: "{{ __fleet_aws_launch_checksum }}"
+    image_id: "{{ __fleet_aws_launch.image_id }}"
+    instance_type: "{{ __fleet_aws_launch.instance_type }}"
+    key_name: "{{ __fleet_aws_launch.key_name }}"
+    iam_instance_profile: "{{ __fleet_aws_launch.iam_instance_profile }}"
+    security_group_ids: "{{ __fleet_aws_launch.security_group_ids }}"
+    metadata_options: "{{ __fleet_aws_launch.metadata_options }}"
+    block_device_mappings: "{{ __fleet_aws_launch.block_device_mappings }}"
+    tag_specifications: "{{ __fleet_aws_launch.tag_specifications }}"
+    tags: "{{ __fleet_aws_tags }}"
+    purge_tags: false
   register: __fleet_aws_template
+  when: __fleet_aws_latest.version_description | default('') != __fleet_aws_launch_checksum
 
 - name: Read the size of the group of app hosts
   amazon.aws.autoscaling_group_info:
@@ -42,7 +42,7 @@
     name: "{{ __fleet_aws_name }}-app"
     launch_template:
       launch_template_name: "{{ __fleet_aws_name }}-app"
-      version: "{{ __fleet_aws_template.latest_version | default('$Latest') }}"
+      version: "{{ __fleet_aws_template.latest_version | default(__fleet_aws_latest.version_number) | default(1) }}"
     min_size: "{{ fleet_aws_app.min }}"
     max_size: "{{ fleet_aws_app.max }}"
     # Not set otherwise, because scaling may be changing it.
