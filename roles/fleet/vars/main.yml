@@ -95,7 +95,7 @@ __fleet_aws_key_policy:
   Statement:
     - Sid: AccountDecidesByItsRoles
       Effect: Allow
-      Principal: {AWS: "arn:aws:iam::{{ __fleet_aws_caller.account | default('') }}:root"}
+      Principal: {AWS: "{{ __fleet_aws_iam }}:root"}
       Action: kms:*
       Resource: "*"
     - Sid: Disks
@@ -124,7 +124,10 @@ __fleet_aws_door_policy:
       Resource: ["{{ __fleet_aws_things }}:instance/*", "{{ __fleet_aws_things }}:network-interface/*"]
       Condition:
         StringEquals: {"aws:ResourceTag/freehold": "{{ __fleet_aws_name }}", "aws:ResourceTag/tier": edge}
-__fleet_aws_things: "arn:aws:ec2:{{ fleet_aws_region }}:{{ __fleet_aws_caller.account }}"
+# GovCloud and China have other partitions than `aws`.
+__fleet_aws_arn: "arn:{{ __fleet_aws_caller.arn.split(':')[1] }}"
+__fleet_aws_iam: "{{ __fleet_aws_arn }}:iam::{{ __fleet_aws_caller.account }}"
+__fleet_aws_things: "{{ __fleet_aws_arn }}:ec2:{{ fleet_aws_region }}:{{ __fleet_aws_caller.account }}"
 # The permanent hosts. Their variables of this role have no defaults in `hostvars`.
 __fleet_aws_hosts: >-
   {%- set found = [] -%}
