@@ -11,6 +11,8 @@ from typing import Any
 from xml.sax.saxutils import escape
 
 Parameters = Mapping[str, Any]
+# vCPUs, Elastic IPs, VPCs, and rules of a security group.
+QUOTAS = {"L-1216C47A": 32, "L-0263D0A3": 5, "L-F678F1CE": 5, "L-0EA8095F": 60}
 
 
 @dataclass(frozen=True)
@@ -34,8 +36,7 @@ def refusal(service: str, code: str, message: str) -> Answer:
 class Gaps:
     """The part of an account that moto does not keep. Tests change the fields."""
 
-    # vCPUs, Elastic IPs and VPCs.
-    quotas: dict[str, int] = field(default_factory=lambda: {"L-1216C47A": 32, "L-0263D0A3": 5, "L-F678F1CE": 5})
+    quotas: dict[str, int] = field(default_factory=QUOTAS.copy)
     # While it is set, groups accept a size, have no instances, and fail another launch whenever somebody looks.
     launch_error: str = ""
     # Errors of the next calls of an operation, each with its code and message.

@@ -13,7 +13,7 @@ GROUP = {"instance_type": "c7i.large", "min": 2, "max": 4, "places": [f"{REGION}
 
 def check(modules: Modules, **changes: object) -> dict[str, Any]:
     """Return the result for one permanent host, two app hosts and two Elastic IPs: eight vCPUs."""
-    wanted = {"name": NAME, "hosts": [HOST], "group": GROUP, "elastic_ips": ["users", "gateway"]}
+    wanted = {"name": NAME, "hosts": [HOST], "group": GROUP, "elastic_ips": ["users", "gateway"], "rules": 0}
     return modules.call("aws_room.check", **(wanted | changes))
 
 
@@ -59,3 +59,7 @@ def test_a_check_that_the_policy_denies_is_a_warning(modules: Modules) -> None:
     assert [warning.split(".")[0] for warning in modules.warnings] == [
         f"Not checked: {what}" for what in ("vcpus", "public addresses", "networks")
     ]
+
+
+def test_a_security_group_with_too_many_rules_is_refused(modules: Modules) -> None:
+    assert "must be at least 61 rules (it is 60)" in check(modules, rules=61)["msg"]

@@ -19,6 +19,17 @@ PROTOCOLS = {"tcp": "tcp", "vrrp": "112"}
 BY_ID = "/dev/disk/by-id/nvme-Amazon_Elastic_Block_Store_"
 
 
+def _joined(ports: Iterable[str]) -> list[str]:
+    """Return ports and ranges of ports as the fewest ranges. Each counts as a rule, and AWS allows 60 by default."""
+    ranges: list[list[int]] = []
+    for low, high in sorted((int(port.split("-")[0]), int(port.split("-")[-1])) for port in ports):
+        if ranges and low <= ranges[-1][1] + 1:
+            ranges[-1][1] = max(high, ranges[-1][1])
+        else:
+            ranges.append([low, high])
+    return [str(low) if low == high else f"{low}-{high}" for low, high in ranges]
+
+
 def security_rules(
     access: Iterable[Mapping[str, Any]],
     tier: str,
@@ -42,7 +53,7 @@ def security_rules(
             ports.setdefault((source, protocol), set()).update(str(port) for port in row["ports"])
     rules: list[dict[str, Any]] = []
     for (source, protocol), reached in sorted(ports.items()):
-        rule: dict[str, Any] = {"proto": protocol, **({"ports": sorted(reached)} if reached else {})}
+        rule: dict[str, Any] = {"proto": protocol, **({"ports": _joined(reached)} if reached else {})}
         if source == "any":
             rule["cidr_ip"] = "0.0.0.0/0"
         elif source == "controller":
@@ -51,6 +62,12 @@ def security_rules(
             rule["group_name"] = f"{name}-{source}"
         rules.append(rule)
     return rules
+
+
+def rule_count(rules: Iterable[Mapping[str, Any]]) -> int:
+    """Return how many rules AWS counts: one for each range of ports and each source."""
+    sources = ((rule, rule.get("cidr_ip", "")) for rule in rules)
+    return sum(len(rule.get("ports", [""])) * (1 if isinstance(each, str) else len(each)) for rule, each in sources)
 
 
 def subnets(networks: Mapping[str, list[str]], places: Mapping[str, str]) -> list[dict[str, str]]:
@@ -157,6 +174,7 @@ class FilterModule:
             "aws_misplaced": misplaced,
             "aws_other_letters": other_letters,
             "aws_resized": resized,
+            "aws_rule_count": rule_count,
             "aws_security_rules": security_rules,
             "aws_subnets": subnets,
         }

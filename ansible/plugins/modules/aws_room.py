@@ -25,8 +25,8 @@ DOCUMENTATION = r"""
 module: aws_room
 short_description: Check that an AWS account has room for what an environment still lacks
 description:
-  - Checks the quotas of vCPUs, Elastic IPs and VPCs, that the zones offer the instance types, and that the fixed
-    addresses are free. Fails with all problems at once.
+  - Checks the quotas of vCPUs, Elastic IPs, VPCs and security group rules, that the zones offer the instance types,
+    and that the fixed addresses are free. Fails with all problems at once.
   - Existing resources need no room. If AWS denies a check, the module warns and continues.
   - Changes nothing.
 options:
@@ -52,12 +52,17 @@ options:
     type: list
     elements: str
     required: true
+  rules:
+    description: Number of inbound rules of the largest security group.
+    type: int
+    required: true
 author: Freehold
 """
 
 VCPUS = ("ec2", "L-1216C47A", "Running On-Demand Standard instances")
 ELASTIC_IPS = ("ec2", "L-0263D0A3", "EC2-VPC Elastic IPs")
 VPCS = ("vpc", "L-F678F1CE", "VPCs per Region")
+RULES = ("vpc", "L-0EA8095F", "Inbound or outbound rules per security group")
 # Other families, such as inf and mac, have quotas of their own.
 STANDARD = re.compile(r"([acdhimrtz]|im|is)\d")
 RUNNING = ["pending", "running"]
@@ -72,6 +77,7 @@ class Room:
     hosts: list[dict[str, Any]]
     group: dict[str, Any]
     elastic_ips: list[str]
+    rules: int
 
     @cached_property
     def _ec2(self) -> Any:  # noqa: ANN401
@@ -149,6 +155,10 @@ class Room:
         exists = any(tags(each).get("freehold") == self.name for each in self._vpcs)
         yield from self._beyond(VPCS, "VPCs", len(self._vpcs), 0 if exists else 1)
 
+    def security_groups(self) -> Iterator[str]:
+        """Check the quota of rules."""
+        yield from self._beyond(RULES, "rules", 0, self.rules)
+
     def instance_types(self) -> Iterator[str]:
         """Check that each missing host can have its type in its zone. The group needs one such zone."""
         wanted = [(host["name"], host["instance_type"], [host["place"]]) for host in self._missing]
@@ -193,7 +203,8 @@ def check(aws: Aws, **wanted: Any) -> dict[str, Any]:  # noqa: ANN401
     """Raise AwsError with all problems."""
     room = Room(aws, **wanted)
     problems: list[str] = []
-    for part in (room.vcpus, room.public_addresses, room.networks, room.instance_types, room.private_addresses):
+    quotas = (room.vcpus, room.public_addresses, room.networks, room.security_groups)
+    for part in (*quotas, room.instance_types, room.private_addresses):
         try:
             problems += part()
         except ClientError as error:
@@ -212,6 +223,7 @@ if __name__ == "__main__":
             "hosts": {"type": "list", "elements": "dict", "required": True},
             "group": {"type": "dict", "required": True},
             "elastic_ips": {"type": "list", "elements": "str", "required": True},
+            "rules": {"type": "int", "required": True},
         },
         check,
     )

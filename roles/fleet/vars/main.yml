@@ -128,6 +128,15 @@ __fleet_aws_door_policy:
 __fleet_aws_arn: "arn:{{ __fleet_aws_caller.arn.split(':')[1] }}"
 __fleet_aws_iam: "{{ __fleet_aws_arn }}:iam::{{ __fleet_aws_caller.account }}"
 __fleet_aws_things: "{{ __fleet_aws_arn }}:ec2:{{ fleet_aws_region }}:{{ __fleet_aws_caller.account }}"
+# The inbound rules of each tier's security group.
+__fleet_aws_access: >-
+  {%- set found = {} -%}
+  {%- set access = topology_access -%}
+  {%- for tier in topology_tiers -%}
+  {%- set _ = found.update({tier: access
+        | freehold.platform.aws_security_rules(tier, groups, topology_controller_networks, __fleet_aws_name)}) -%}
+  {%- endfor -%}
+  {{ found }}
 # The permanent hosts. Their variables of this role have no defaults in `hostvars`.
 __fleet_aws_hosts: >-
   {%- set found = [] -%}

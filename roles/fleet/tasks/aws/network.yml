@@ -102,9 +102,7 @@
     name: "{{ __fleet_aws_name }}-{{ item }}"
     description: "{{ item }} hosts of {{ __fleet_aws_name }}"
     vpc_id: "{{ __fleet_aws_vpc.vpc.id }}"
-    rules: >-
-      {{ topology_access
-          | freehold.platform.aws_security_rules(item, groups, topology_controller_networks, __fleet_aws_name) }}
+    rules: "{{ __fleet_aws_access[item] }}"
     rules_egress: [{proto: all, cidr_ip: 0.0.0.0/0}]
     tags: "{{ __fleet_aws_tags | combine({'tier': item}) }}"
   loop: "{{ topology_tiers }}"

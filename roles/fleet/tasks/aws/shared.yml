@@ -16,6 +16,7 @@
         hosts: "{{ __fleet_aws_hosts }}"
         group: "{{ fleet_aws_app | combine({'places': fleet_aws_zones.values() | list}) }}"
         elastic_ips: "{{ [topology_elastic_ip] + __fleet_aws_ways_out }}"
+        rules: "{{ __fleet_aws_access.values() | map('freehold.platform.aws_rule_count') | max }}"
 
     # Before the network, which takes minutes: AWS needs time until a new role works everywhere.
     - name: Create the keys and the roles
