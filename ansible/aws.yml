@@ -19,7 +19,7 @@
         apply: {run_once: true}
 
 - name: Create the hosts
-  hosts: all:!app:!fleet_leaving
+  hosts: edge:ops:data:replica:shard:broker
   strategy: freehold.platform.freehold
   force_handlers: true
   gather_facts: false

@@ -27,7 +27,7 @@
       run_once: true  # noqa: run-once[task]
 
 - name: Remove the hosts
-  hosts: all:!app:!fleet_leaving
+  hosts: edge:ops:data:replica:shard:broker
   strategy: freehold.platform.freehold
   force_handlers: true
   gather_facts: false

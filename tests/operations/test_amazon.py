@@ -92,6 +92,7 @@ def test_an_instance_becomes_an_app_host_and_ends_its_requests_before_it_goes(
     ledger.stock_up(site, SKUS)
     load = Load(site, SKUS, rate=rate / 2, name="amazon")
     report: dict[str, object] = {}
+    declared = len(playbooks.variables("lab", "app", "zone"))
 
     def scale(**variables: object) -> float:
         started = time.monotonic()
@@ -109,13 +110,13 @@ def test_an_instance_becomes_an_app_host_and_ends_its_requests_before_it_goes(
 
     def events() -> None:
         began = time.time()
-        report["come_s"] = scale(app_hosts=1, hosts_recorded=True)
+        report["come_s"] = scale(app_hosts=declared + 1, hosts_recorded=True)
         (instance,) = instances()
         assert (instance["PrivateIpAddress"], tags(instance)["state"]) == (f"{site.lab.prefix}.100", "present")
         scale(service=SERVICE, replicas=3)
         time.sleep(10)
         assert first_request(site, f"app-{instance['InstanceId']}", began) < math.inf
-        report["go_s"] = scale(app_hosts=0, hosts_recorded=True)
+        report["go_s"] = scale(app_hosts=declared, hosts_recorded=True)
         assert instances() == []
 
     with machine(site):

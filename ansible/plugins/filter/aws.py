@@ -13,6 +13,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 from freehold.fleet import ARRIVING, GOING, FleetHost, Place, resize
 from freehold.lab.images import golden_image_name
 
+TIERS = ("edge", "app", "data", "ops", "replica", "shard", "broker")
+STORES = {"etcd", "postgres", "valkey", "rabbitmq"}
 # By name or, where Amazon has none, by IANA's number.
 PROTOCOLS = {"tcp": "tcp", "vrrp": "112"}
 # What udev calls a volume, whatever its device's number is at this boot; its identifier without the dash follows.
@@ -30,6 +32,24 @@ def _joined(ports: Iterable[str]) -> list[str]:
     return [str(low) if low == high else f"{low}-{high}" for low, high in ranges]
 
 
+def _tiers_of(host: str, groups: Mapping[str, list[str]]) -> list[str]:
+    """Return the tiers of a host. It is in the subnet of the first."""
+    return [tier for tier in TIERS if host in groups.get(tier, [])]
+
+
+def _tiers_with(to: str, groups: Mapping[str, list[str]]) -> set[str]:
+    """Return the tiers whose security groups get a row of `topology_access`.
+
+    A host has the groups of all its tiers, so one of them is enough. Otherwise three hosts that run everything would
+    open their ports on every other app host, too.
+    """
+    if to in TIERS:
+        return {to}
+    home = "data" if to in STORES else "ops"
+    hosts = (_tiers_of(host, groups) for host in groups.get(to, []))
+    return {home if home in tiers else tiers[0] for tiers in hosts if tiers}
+
+
 def security_rules(
     access: Iterable[Mapping[str, Any]],
     tier: str,
@@ -39,14 +59,12 @@ def security_rules(
 ) -> list[dict[str, Any]]:
     """Return the rules of a tier's security group, in the form that amazon.aws.ec2_security_group takes.
 
-    Each source has one rule for each protocol, with the ports that it may reach. A row of `topology_access` applies if
-    its `to` is `all`, the tier, or an inventory group with a host of the tier. Rules name other tiers by their security
-    groups (`NAME-TIER`), not by networks.
+    Each source has one rule for each protocol, with the ports that it may reach. Rules name other tiers by their
+    security groups (`NAME-TIER`), not by networks.
     """
     ports: dict[tuple[str, str], set[str]] = {}
-    mine = set(groups.get(tier, []))
     for row in access:
-        if not (row["to"] in {"all", tier} or mine & set(groups.get(row["to"], []))):
+        if not (row["to"] in {"all", tier} or tier in _tiers_with(row["to"], groups)):
             continue
         protocol = PROTOCOLS[row.get("protocol", "tcp")]
         for source in row["from"]:
@@ -93,11 +111,28 @@ def misplaced(
     networks = {(lot["tier"], lot["zone"]): ipaddress.ip_network(lot["network"]) for lot in lots}
     for (tier, zone), network in networks.items():
         for host in groups.get(tier, []):
-            if zones[host] != zone:
+            if zones[host] != zone or _tiers_of(host, groups)[:1] != [tier]:
                 continue
             address = ipaddress.ip_address(addresses[host])
             if address not in network or int(address) - int(network.network_address) < 4 or address == network[-1]:
                 found.append(f"{host} must have an address from {network[4]} to {network[-2]} (it has {address})")
+    return found
+
+
+def wrongly_shared(
+    networks: Mapping[str, list[str]], addresses: Mapping[str, str], groups: Mapping[str, list[str]]
+) -> list[str]:
+    """Return a message for each host of several tiers that would be left to the group, or that firewalls would block."""
+    found = []
+    for host, address in addresses.items():
+        first, *others = _tiers_of(host, groups) or [""]
+        if others and first == "app":
+            found.append(f"{host} must be in the group edge too, or in app alone (it is in app, {', '.join(others)})")
+        found += [
+            f"topology_tier_networks.{tier} must have a network with {address}, the address of {host}"
+            for tier in others
+            if not any(ipaddress.ip_address(address) in ipaddress.ip_network(each) for each in networks.get(tier, []))
+        ]
     return found
 
 
@@ -177,4 +212,5 @@ class FilterModule:
             "aws_rule_count": rule_count,
             "aws_security_rules": security_rules,
             "aws_subnets": subnets,
+            "aws_wrongly_shared": wrongly_shared,
         }

@@ -18,3 +18,4 @@ fleet_aws_public_key_file: ""
 fleet_aws_app: {instance_type: c7i.large, disk_gb: 30, min: 2, max: 4}
 fleet_aws_disk_gb: 30
 fleet_aws_instance: ""
+fleet_aws_nat_gateways: true

@@ -116,6 +116,12 @@ argument_specs:
         description: File on the controller with the public half of the SSH key that Ansible logs in with.
         type: path
         default: ""
+      fleet_aws_nat_gateways:
+        description: >-
+          Whether hosts behind the edge reach the Internet through a NAT gateway in each zone. Otherwise each has a
+          public address, and edge hosts have an Elastic IP. An environment with gateways must keep them.
+        type: bool
+        default: true
       fleet_aws_app:
         description: The Auto Scaling group of the app hosts.
         type: dict
@@ -130,7 +136,7 @@ argument_specs:
             type: int
             required: true
           min:
-            description: Minimum number of hosts. The group starts with it.
+            description: Minimum number of hosts. The group starts with it. It can be 0 if hosts.yml has app hosts.
             type: int
             required: true
           max:

@@ -46,8 +46,10 @@
         network_interfaces:
           - subnet_id: "{{ __fleet_aws_shared['__fleet_aws_places'][fleet_tier ~ ' ' ~ zone] | default('') }}"
             private_ip_address: "{{ address }}"
-            groups: ["{{ __fleet_aws_shared['__fleet_aws_groups'][fleet_tier] | default('') }}"]
-            assign_public_ip: "{{ fleet_tier == 'edge' }}"
+            groups: >-
+              {{ __fleet_aws_tiers | map('extract', __fleet_aws_shared['__fleet_aws_groups'])
+                 if fleet_state == 'present' else [] }}
+            assign_public_ip: "{{ fleet_tier == 'edge' or not fleet_aws_nat_gateways }}"
         metadata_options: {http_tokens: required, http_endpoint: enabled, http_put_response_hop_limit: 1}
         volumes:
           - device_name: /dev/xvda
@@ -103,6 +105,12 @@
         - fleet_tier == 'edge'
         - fleet_state == 'present'
         - not ansible_check_mode or __fleet_aws_host is not changed
+
+    # Unlike an address that AWS assigns, it stays when the host stops or gets the Elastic IP of the users. With NAT
+    # gateways, the default quota has no room for it.
+    - name: Give the edge host an Elastic IP for its own connections
+      ansible.builtin.include_tasks: "{{ role_path }}/tasks/aws/own_address.yml"
+      when: fleet_tier == 'edge' and fleet_state == 'present' and not fleet_aws_nat_gateways and not ansible_check_mode
 
     # The Auto Scaling group created the host, and must not replace it.
     - name: Remove the host from its group and terminate it

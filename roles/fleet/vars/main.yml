@@ -61,10 +61,10 @@ __fleet_resize_rules:
     msg: >-
       {{ __fleet_asked }} must be odd (it is `{{ fleet_hosts }}`). With one broker less, queues survive as many
       failures.
-  - that: fleet_provider | default('') != 'aws' or fleet_hosts | int >= fleet_aws_app.min | default(0)
+  - that: fleet_provider | default('') != 'aws' or __fleet_aws_wanted | int >= fleet_aws_app.min | default(0)
     msg: >-
-      {{ __fleet_asked }} must be at least {{ fleet_aws_app.min | default(0) }}, the value of fleet_aws_app.min (it is
-      `{{ fleet_hosts }}`).
+      {{ __fleet_asked }} must be at least {{ fleet_aws_app.min | default(0) + __fleet_aws_declared | length }}:
+      fleet_aws_app.min, plus the app hosts in hosts.yml (it is `{{ fleet_hosts }}`).
   - that: fleet_tier == 'app' or topology_tier_networks[fleet_tier] | default([]) | length > 0
     msg: >-
       topology_tier_networks has no network for the tier {{ fleet_tier }}. Add one, from which new hosts get their
@@ -153,16 +153,26 @@ __fleet_aws_permanent: >-
   {{ groups | dict2items | selectattr('key', 'in', topology_tiers) | rejectattr('key', 'eq', 'app')
      | map(attribute='value') | flatten | unique }}
 # Names of the Elastic IPs for the hosts' own connections.
-__fleet_aws_ways_out: "{{ [__fleet_aws_name] | product(fleet_aws_zones) | map('join', '-') }}"
+__fleet_aws_ways_out: >-
+  {{ [__fleet_aws_name] | product(fleet_aws_zones if fleet_aws_nat_gateways else groups['edge']) | map('join', '-') }}
+__fleet_aws_public_tiers: "{{ ['edge'] if fleet_aws_nat_gateways else __fleet_aws_subnets | map(attribute='tier') }}"
+__fleet_aws_network_rules:
+  - that: fleet_aws_nat_gateways or __fleet_aws_gates.result | length == 0
+    msg: >-
+      fleet_aws_nat_gateways must stay true (it is false), because the hosts of this environment have no public
+      addresses and reach the Internet through {{ __fleet_aws_gates.result | map(attribute='nat_gateway_id')
+      | join(', ') }}.
 # Zones without a NAT gateway for their private hosts.
 __fleet_aws_missing: >-
   {{ __fleet_aws_made.results | selectattr('item.tier', 'eq', 'edge')
-     | rejectattr('subnet.id', 'in', __fleet_aws_gates.result | map(attribute='subnet_id')) }}
+     | rejectattr('subnet.id', 'in', __fleet_aws_gates.result | map(attribute='subnet_id'))
+     if fleet_aws_nat_gateways else [] }}
 # Whether this role manages the instance itself. App hosts belong to the Auto Scaling group, except the temporary host
 # from which their image is made.
 __fleet_aws_single: "{{ fleet_tier != 'app' or fleet_commit_image is defined }}"
 # The temporary host has another tag, so that searches for app hosts do not find it.
 __fleet_aws_tier: "{{ 'image' if fleet_commit_image is defined else fleet_tier }}"
+__fleet_aws_tiers: "{{ __fleet_aws_shared['__fleet_aws_groups'] | select('in', group_names + [fleet_tier]) }}"
 # The temporary host joins the play after these facts were set, so they are read from another host.
 __fleet_aws_shared: "{{ hostvars[groups['edge'] | first] }}"
 __fleet_aws_type: "{{ fleet_aws_app.instance_type if fleet_tier == 'app' else fleet_aws_instance_type }}"
@@ -230,7 +240,10 @@ __fleet_volume_host_rules:
       again with ansible/aws.yml and site.yml. Wait until it has its data from the other hosts before you continue with
       the next one.
 __fleet_aws_kept: "{{ __fleet_aws_volumes.volumes | map(attribute='tags.Name') | sort if fleet_keep_volumes else [] }}"
-__fleet_aws_resized: "{{ __fleet_aws_after.instances | freehold.platform.aws_resized(fleet_hosts | int) }}"
+__fleet_aws_resized: "{{ __fleet_aws_after.instances | freehold.platform.aws_resized(__fleet_aws_wanted | int) }}"
+# App hosts in hosts.yml count, but do not belong to the group.
+__fleet_aws_declared: "{{ groups['app'] | difference(groups['fleet_added'] | default([])) }}"
+__fleet_aws_wanted: "{{ fleet_hosts | int - __fleet_aws_declared | length }}"
 __fleet_aws_rules:
   - that: fleet_aws_region is match('^[a-z]+(-[a-z]+)+-[0-9]+$')
     msg: "fleet_aws_region must be an AWS region such as eu-central-1 (it is '{{ fleet_aws_region }}')."
@@ -256,14 +269,17 @@ __fleet_aws_rules:
       ('{{ fleet_aws_public_key_file }}' does not exist).
   - that: __fleet_aws_misplaced | length == 0
     msg: "address: {{ __fleet_aws_misplaced | join('; ') }}."
-  - that: fleet_aws_app.min >= 1 and fleet_aws_app.max >= fleet_aws_app.min
+  - that: __fleet_aws_wrongly_shared | length == 0
+    msg: "Hosts in several tiers: {{ __fleet_aws_wrongly_shared | join('; ') }}."
+  - that: fleet_aws_app.min >= (0 if __fleet_aws_declared else 1) and fleet_aws_app.max >= fleet_aws_app.min
     msg: >-
-      fleet_aws_app: min must be at least 1 (it is {{ fleet_aws_app.min }}), and max at least min (it is
-      {{ fleet_aws_app.max }}).
-  - that: groups['app'] | length <= fleet_aws_app.max
+      fleet_aws_app: min must be at least {{ 0 if __fleet_aws_declared else 1 }} (it is {{ fleet_aws_app.min }}), and
+      max at least min (it is {{ fleet_aws_app.max }}).
+  - that: groups['app'] | length - __fleet_aws_declared | length <= fleet_aws_app.max
     msg: >-
-      fleet_aws_app: max is {{ fleet_aws_app.max }}, but there are {{ groups['app'] | length }} app hosts. First remove
-      some: run ansible/scale.yml with -e app_hosts={{ fleet_aws_app.max }}.
+      fleet_aws_app: max is {{ fleet_aws_app.max }}, but the group has
+      {{ groups['app'] | length - __fleet_aws_declared | length }} app hosts. First remove some: run ansible/scale.yml
+      with -e app_hosts={{ fleet_aws_app.max + __fleet_aws_declared | length }}.
   - that: __fleet_aws_letters | length == 0
     msg: >-
       fleet_aws_zones: an AWS zone must end with the name of its zone in the inventory
@@ -274,6 +290,8 @@ __fleet_aws_rules:
     msg: >-
       app.aws_ec2.yml must search for the hosts of {{ __fleet_aws_name }} in {{ fleet_aws_region }} (it searches for
       those of {{ __fleet_aws_source.filters['tag:freehold'] }} in {{ __fleet_aws_source.regions | join(', ') }}).
+__fleet_aws_wrongly_shared: >-
+  {{ topology_tier_networks | freehold.platform.aws_wrongly_shared(topology_addresses, groups) }}
 __fleet_aws_letters: "{{ fleet_aws_zones | freehold.platform.aws_other_letters }}"
 __fleet_aws_source: "{{ lookup('ansible.builtin.file', inventory_dir ~ '/app.aws_ec2.yml') | from_yaml }}"
 __fleet_aws_host_rules:

@@ -1,12 +1,22 @@
 ---
 # A VPC for this environment, over all its zones. Edge hosts have public addresses. All other hosts reach the Internet
-# through the NAT gateway of their zone.
+# through the NAT gateway of their zone, or have public addresses too if there are no gateways.
 - name: Create the VPC
   amazon.aws.ec2_vpc_net:
     name: "{{ __fleet_aws_name }}"
     cidr_block: "{{ fleet_aws_network }}"
     tags: "{{ __fleet_aws_tags }}"
   register: __fleet_aws_vpc
+
+# NAT gateways and their addresses get their tags only when they are created. Existing gateways are found by their VPC.
+- name: Look for NAT gateways
+  amazon.aws.ec2_vpc_nat_gateway_info:
+    filters: {vpc-id: "{{ __fleet_aws_vpc.vpc.id }}", state: [pending, available]}
+  register: __fleet_aws_gates
+
+- name: Check that no host loses its way to the Internet
+  freehold.platform.preflight:
+    rules: "{{ __fleet_aws_network_rules }}"
 
 - name: Create the Internet gateway
   amazon.aws.ec2_vpc_igw:
@@ -19,6 +29,7 @@
     vpc_id: "{{ __fleet_aws_vpc.vpc.id }}"
     cidr: "{{ item.network }}"
     az: "{{ item.place }}"
+    map_public: "{{ item.tier == 'app' and not fleet_aws_nat_gateways }}"
     tags: "{{ __fleet_aws_tags | combine({'Name': __fleet_aws_lot, 'tier': item.tier, 'zone': item.zone}) }}"
   loop: "{{ __fleet_aws_subnets }}"
   loop_control:
@@ -26,12 +37,6 @@
   vars:
     __fleet_aws_lot: "{{ [__fleet_aws_name, item.tier, item.zone] | join('-') }}"
   register: __fleet_aws_made
-
-# NAT gateways and their addresses get their tags only when they are created. Existing gateways are found by their VPC.
-- name: Look for NAT gateways
-  amazon.aws.ec2_vpc_nat_gateway_info:
-    filters: {vpc-id: "{{ __fleet_aws_vpc.vpc.id }}", state: [pending, available]}
-  register: __fleet_aws_gates
 
 - name: Allocate an address for each missing NAT gateway
   amazon.aws.ec2_eip:
@@ -57,11 +62,13 @@
     label: "{{ item.item.item.zone }}"
   register: __fleet_aws_ways
 
-- name: Create the routes of the edge hosts
+- name: Create the routes of the hosts with public addresses
   amazon.aws.ec2_vpc_route_table:
     vpc_id: "{{ __fleet_aws_vpc.vpc.id }}"
     tags: "{{ __fleet_aws_tags | combine({'Name': __fleet_aws_name ~ '-public'}) }}"
-    subnets: "{{ __fleet_aws_made.results | selectattr('item.tier', 'eq', 'edge') | map(attribute='subnet.id') }}"
+    subnets: >-
+      {{ __fleet_aws_made.results | selectattr('item.tier', 'in', __fleet_aws_public_tiers)
+          | map(attribute='subnet.id') }}
     routes:
       - {dest: 0.0.0.0/0, gateway_id: "{{ __fleet_aws_igw.gateway_id }}"}
     purge_routes: false
@@ -78,7 +85,7 @@
         gateway_id: "{{ __fleet_aws_gateways[item.subnet.id] }}"
     # Routes to networks that are connected to this one belong to their owner.
     purge_routes: false
-  loop: "{{ __fleet_aws_made.results | selectattr('item.tier', 'eq', 'edge') }}"
+  loop: "{{ __fleet_aws_made.results | selectattr('item.tier', 'eq', 'edge') if fleet_aws_nat_gateways else [] }}"
   loop_control:
     label: "{{ item.item.zone }}"
   vars:

@@ -14,19 +14,19 @@
     - name: Increase the size of the group
       amazon.aws.autoscaling_group:
         name: "{{ __fleet_aws_name }}-app"
-        desired_capacity: "{{ fleet_hosts }}"
+        desired_capacity: "{{ __fleet_aws_wanted }}"
         max_size: "{{ fleet_aws_app.max }}"
         metrics_collection: true
         suspend_processes: [AZRebalance]
         wait_for_instances: false
-      when: fleet_hosts | int > __fleet_aws_before.instances | length
+      when: __fleet_aws_wanted | int > __fleet_aws_before.instances | length
 
     - name: Wait for the new hosts
       freehold.platform.aws_group_wait:
         region: "{{ fleet_aws_region }}"
         name: "{{ __fleet_aws_name }}-app"
-        count: "{{ fleet_hosts }}"
-      when: fleet_hosts | int > __fleet_aws_before.instances | length
+        count: "{{ __fleet_aws_wanted }}"
+      when: __fleet_aws_wanted | int > __fleet_aws_before.instances | length
 
     - name: List the app hosts again
       amazon.aws.ec2_instance_info:

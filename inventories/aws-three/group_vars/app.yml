@@ -1,0 +1,3 @@
+---
+memory_mb: 4096
+cpus: 2
