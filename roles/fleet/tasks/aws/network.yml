@@ -38,6 +38,15 @@
     __fleet_aws_lot: "{{ [__fleet_aws_name, item.tier, item.zone] | join('-') }}"
   register: __fleet_aws_made
 
+# With four zones, the virtual IP is in a subnet too.
+- name: Reserve the fixed addresses
+  freehold.platform.aws_reserved_addresses:
+    region: "{{ fleet_aws_region }}"
+    vpc: "{{ __fleet_aws_vpc.vpc.id }}"
+    addresses: >-
+      {{ (__fleet_aws_hosts | map(attribute='addresses') | flatten + [topology_vip]
+          + (fleet_builders | default({})).values() | map(attribute='address') | list) | select }}
+
 - name: Allocate an address for each missing NAT gateway
   amazon.aws.ec2_eip:
     in_vpc: true

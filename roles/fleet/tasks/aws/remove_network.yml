@@ -24,6 +24,12 @@
     filters: {vpc-id: "{{ __fleet_aws_net.id }}"}
   register: __fleet_aws_lots
 
+- name: Remove the reservations of addresses
+  freehold.platform.aws_reserved_addresses:
+    region: "{{ fleet_aws_region }}"
+    vpc: "{{ __fleet_aws_net.id }}"
+    state: absent
+
 - name: Remove subnets
   amazon.aws.ec2_vpc_subnet:
     vpc_id: "{{ __fleet_aws_net.id }}"
