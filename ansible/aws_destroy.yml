@@ -26,6 +26,13 @@
               volumes.
       run_once: true  # noqa: run-once[task]
 
+    - name: Check that nothing keeps the network from being removed
+      freehold.platform.aws_removable:
+        region: "{{ fleet_aws_region }}"
+        name: "freehold-{{ inventory_dir | basename }}"
+      delegate_to: localhost
+      run_once: true  # noqa: run-once[task]
+
 - name: Remove the hosts
   hosts: edge:ops:data:replica:shard:broker
   strategy: freehold.platform.freehold
