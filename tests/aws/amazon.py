@@ -7,7 +7,7 @@ import json
 import re
 import threading
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 from urllib.parse import parse_qsl
 
@@ -15,12 +15,16 @@ import boto3
 import botocore.session
 from botocore.model import ServiceModel, Shape
 from moto.core.base_backend import BackendDict
+from moto.ec2.models import ec2_backends
+from moto.iam.models import iam_backends
+from moto.kms.models import kms_backends
 from moto.moto_server.werkzeug_app import DomainDispatcherApplication, create_backend_app
 from werkzeug.serving import make_server
 
 from tests.aws.gaps import Gaps
 
 REGION = "eu-central-1"
+ACCOUNT = "123456789012"
 _OWN = "freehold-test"
 _NO_VERSION_LEFT = (
     b'<DeleteLaunchTemplateVersionsResponse xmlns="http://ec2.amazonaws.com/doc/2016-11-15/">'
@@ -29,6 +33,7 @@ _NO_VERSION_LEFT = (
 )
 _OF_VOLUMES = b"</size><snapshotId/><multiAttachEnabled>false</multiAttachEnabled><availabilityZone>"
 _CLIENTS = {"servicequotas": "service-quotas"}
+_ID = re.compile(r"(i|vol|eni|vpc|subnet|sg|igw|rtb|nat|eipalloc|lt|ami|snap)-[0-9a-f]+")
 _SCOPE = re.compile(r"/([a-z0-9]+)/aws4_request")
 
 
@@ -39,6 +44,10 @@ class Request:
     service: str
     operation: str
     parameters: Mapping[str, Any]
+    owners: Mapping[str, str] = field(default_factory=dict)
+    """The tag `freehold` that each resource in the parameters had at that time."""
+    boundary: str = ""
+    """The permissions boundary that the role or user in the parameters had at that time."""
 
 
 @dataclass
@@ -56,7 +65,7 @@ class Amazon:
             body = environ["wsgi.input"].read(int(environ.get("CONTENT_LENGTH") or 0))
             request = _read(environ, body)
             if request:
-                self.requests.append(request)
+                self.requests.append(self._in_context(request))
                 if own := self.gaps.answer(request.service, request.operation, request.parameters):
                     start_response(own.status, [("x-amzn-ErrorType", own.error)] if own.error else [])
                     return [own.body.encode()]
@@ -81,6 +90,25 @@ class Amazon:
         self._server = make_server("127.0.0.1", 0, recorded, threaded=True)
         self._thread = threading.Thread(target=self._server.serve_forever, args=(0.02,), daemon=True)
         self._thread.start()
+
+    def _in_context(self, request: Request) -> Request:
+        """Return a request with what IAM would look up to decide on it."""
+        given, ec2 = request.parameters, ec2_backends[ACCOUNT][REGION]
+        if request.service == "iam":
+            roles = list(iam_backends[ACCOUNT]["aws"].roles.values())
+            found = {role.name: role.permissions_boundary_arn or "" for role in roles}
+            return replace(request, boundary=found.get(given.get("RoleName"), ""))
+        if key := request.service == "kms" and (given.get("KeyId") or given.get("TargetKeyId")):
+            tagged = kms_backends[ACCOUNT][REGION].tagger.get_tag_dict_for_resource(key.rpartition("/")[2])
+            return replace(request, owners={"key/1": tagged.get("freehold", "")})
+        things = {value: value for value in given.values() if isinstance(value, str) and _ID.fullmatch(value)}
+        if request.operation == "DeleteKeyPair":
+            pair = ec2.key_pairs.get(given["KeyName"])
+            things[f"key-pair/{given['KeyName']}"] = pair.id if pair else ""
+        if template := ec2.launch_template_name_to_ids.get(given.get("LaunchTemplateName")):
+            things[template] = template
+        owners = {name: ec2.tags.get(thing, {}).get("freehold", "") for name, thing in things.items()}
+        return replace(request, owners=owners)
 
     @property
     def environment(self) -> dict[str, str]:

@@ -6,7 +6,6 @@ The tests depend on their order: each one continues with the account as the prev
 from __future__ import annotations
 
 import json
-import os
 import subprocess
 from pathlib import Path
 from typing import Any
@@ -18,101 +17,13 @@ from freehold import playbooks
 from freehold.follow import Group, Step, Wanted, step
 from tests.aws.amazon import REGION, Request, complaints
 from tests.aws.conftest import ROOT, Account, tags
+from tests.aws.permissions import denied
 from tests.inventory.conftest import run_playbook, variables
 
 pytestmark = pytest.mark.slow("nine minutes", "aws")
 
-POLICY = ROOT / "docs/aws-policy.json"
 FIXED = {"edge1", "edge2", "ops1", "ops2", "data1", "data2", "data3"}
 CREATE_HOST = "fleet : Create, start or remove the host"
-# Of things that bear the inventory's tag from the moment they are made.
-REMOVING = (
-    "ec2:DeleteNatGateway",
-    "ec2:DeleteSnapshot",
-    "ec2:DeleteSubnet",
-    "ec2:DeleteVolume",
-    "ec2:DeleteVpc",
-    "ec2:DeregisterImage",
-    "ec2:TerminateInstances",
-    "kms:ScheduleKeyDeletion",
-)
-# Reviewed by hand: what Amazon asks of the caller for calls that it makes itself, or for a part of a call.
-UNSEEN = [
-    {
-        "Sid": "GiveHostsTheirRoles",
-        "Effect": "Allow",
-        "Action": "iam:PassRole",
-        "Resource": "arn:aws:iam::*:role/freehold-*",
-        "Condition": {"StringEquals": {"iam:PassedToService": "ec2.amazonaws.com"}},
-    },
-    {
-        "Sid": "HaveAmazonsOwnRoleOfGroups",
-        "Effect": "Allow",
-        "Action": "iam:CreateServiceLinkedRole",
-        "Resource": "arn:aws:iam::*:role/aws-service-role/autoscaling.amazonaws.com/*",
-    },
-    {
-        "Sid": "TagWhatIsMade",
-        "Effect": "Allow",
-        "Action": ["kms:TagResource", "autoscaling:CreateOrUpdateTags"],
-        "Resource": "*",
-    },
-    {
-        "Sid": "GoOtherWays",
-        "Effect": "Allow",
-        "Action": [
-            "autoscaling:ResumeProcesses",
-            "ec2:AuthorizeSecurityGroupEgress",
-            "ec2:DeleteTags",
-            "ec2:ReplaceRoute",
-            "ec2:StartInstances",
-            "ec2:UnassignPrivateIpAddresses",
-            "kms:CancelKeyDeletion",
-            "kms:EnableKey",
-            "kms:PutKeyPolicy",
-        ],
-        "Resource": "*",
-    },
-    {
-        "Sid": "EncryptDisks",
-        "Effect": "Allow",
-        "Action": ["kms:CreateGrant", "kms:Decrypt", "kms:GenerateDataKeyWithoutPlaintext", "kms:ReEncrypt*"],
-        "Resource": "*",
-        "Condition": {"StringLike": {"kms:ViaService": "ec2.*.amazonaws.com"}},
-    },
-]
-
-
-def policy(account: Account) -> dict[str, Any]:
-    """Return what a caller has to be allowed: what the playbooks called, and what nobody saw them call."""
-    called = {f"{request.service}:{request.operation}" for request in account.amazon.requests}
-    roles = sorted(call for call in called if call.startswith("iam:") and not call.startswith("iam:List"))
-    roles += ["iam:TagInstanceProfile", "iam:TagRole"]
-    return {
-        "Version": "2012-10-17",
-        "Statement": [
-            {
-                "Sid": "MakeAndLook",
-                "Effect": "Allow",
-                "Action": sorted(called - set(roles) - set(REMOVING)),
-                "Resource": "*",
-            },
-            {
-                "Sid": "RemoveWhatIsOurs",
-                "Effect": "Allow",
-                "Action": sorted(called & set(REMOVING)),
-                "Resource": "*",
-                "Condition": {"StringLike": {"aws:ResourceTag/freehold": "freehold-*"}},
-            },
-            {
-                "Sid": "HaveHostsRoles",
-                "Effect": "Allow",
-                "Action": sorted(set(roles)),
-                "Resource": ["arn:aws:iam::*:instance-profile/freehold-*", "arn:aws:iam::*:role/freehold-*"],
-            },
-            *UNSEEN,
-        ],
-    }
 
 
 def network(account: Account) -> str:
@@ -501,8 +412,6 @@ def test_every_request_is_one_that_amazon_itself_describes(account: Account) -> 
 
 
 def test_the_policy_of_the_documents_allows_what_the_playbooks_call(account: Account) -> None:
-    """`FREEHOLD_WRITE=1` writes it anew."""
-    wanted = json.dumps(policy(account), indent=2) + "\n"
-    if os.environ.get("FREEHOLD_WRITE"):
-        POLICY.write_text(wanted, encoding="utf-8")
-    assert json.loads(POLICY.read_text(encoding="utf-8")) == json.loads(wanted)
+    """Except for roles without a boundary, which this inventory has. test_three.py has them with one."""
+    refused = {each.split()[0] for each in denied(account.amazon.requests)}
+    assert refused == {"iam:CreateRole", "iam:PutRolePolicy"}, denied(account.amazon.requests)

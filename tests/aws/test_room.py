@@ -63,3 +63,8 @@ def test_a_check_that_the_policy_denies_is_a_warning(modules: Modules) -> None:
 
 def test_a_security_group_with_too_many_rules_is_refused(modules: Modules) -> None:
     assert "must be at least 61 rules (it is 60)" in check(modules, rules=61)["msg"]
+
+
+def test_a_missing_boundary_is_reported_with_the_command_that_creates_it(modules: Modules) -> None:
+    said = check(modules, policy="arn:aws:iam::123456789012:policy/freehold")["msg"]
+    assert "aws iam create-policy --policy-name freehold " in said

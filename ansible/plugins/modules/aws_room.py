@@ -56,6 +56,10 @@ options:
     description: Number of inbound rules of the largest security group.
     type: int
     required: true
+  policy:
+    description: ARN of an IAM policy that must exist.
+    type: str
+    default: ""
 author: Freehold
 """
 
@@ -78,6 +82,7 @@ class Room:
     group: dict[str, Any]
     elastic_ips: list[str]
     rules: int
+    policy: str = ""
 
     @cached_property
     def _ec2(self) -> Any:  # noqa: ANN401
@@ -198,13 +203,28 @@ class Room:
                         "Choose another address, or remove that interface."
                     )
 
+    def boundary(self) -> Iterator[str]:
+        """Check that the permissions boundary exists."""
+        if not self.policy:
+            return
+        try:
+            self.aws.client("iam").get_policy(PolicyArn=self.policy)
+        except ClientError as error:
+            if code(error) != "NoSuchEntity":
+                raise
+            yield (
+                f"fleet_aws_policy must be the name of an IAM policy ({self.policy} does not exist). An administrator "
+                f"creates it: aws iam create-policy --policy-name {self.policy.rpartition('/')[2]} "
+                "--policy-document file://docs/aws-policy.json"
+            )
+
 
 def check(aws: Aws, **wanted: Any) -> dict[str, Any]:  # noqa: ANN401
     """Raise AwsError with all problems."""
     room = Room(aws, **wanted)
     problems: list[str] = []
     quotas = (room.vcpus, room.public_addresses, room.networks, room.security_groups)
-    for part in (*quotas, room.instance_types, room.private_addresses):
+    for part in (*quotas, room.instance_types, room.private_addresses, room.boundary):
         try:
             problems += part()
         except ClientError as error:
@@ -224,6 +244,7 @@ if __name__ == "__main__":
             "group": {"type": "dict", "required": True},
             "elastic_ips": {"type": "list", "elements": "str", "required": True},
             "rules": {"type": "int", "required": True},
+            "policy": {"type": "str", "default": ""},
         },
         check,
     )

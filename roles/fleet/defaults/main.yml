@@ -19,3 +19,4 @@ fleet_aws_app: {instance_type: c7i.large, disk_gb: 30, min: 2, max: 4}
 fleet_aws_disk_gb: 30
 fleet_aws_instance: ""
 fleet_aws_nat_gateways: true
+fleet_aws_policy: ""

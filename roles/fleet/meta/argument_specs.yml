@@ -122,6 +122,12 @@ argument_specs:
           public address, and edge hosts have an Elastic IP. An environment with gateways must keep them.
         type: bool
         default: true
+      fleet_aws_policy:
+        description: >-
+          Name of the IAM policy that was created from docs/aws-policy.json. It becomes the permissions boundary of
+          every role, so that no role can do more than you. If it is empty, roles have no boundary.
+        type: str
+        default: ""
       fleet_aws_app:
         description: The Auto Scaling group of the app hosts.
         type: dict

@@ -127,6 +127,7 @@ __fleet_aws_door_policy:
 # GovCloud and China have other partitions than `aws`.
 __fleet_aws_arn: "arn:{{ __fleet_aws_caller.arn.split(':')[1] }}"
 __fleet_aws_iam: "{{ __fleet_aws_arn }}:iam::{{ __fleet_aws_caller.account }}"
+__fleet_aws_boundary: "{{ __fleet_aws_iam ~ ':policy/' ~ fleet_aws_policy if fleet_aws_policy else '' }}"
 __fleet_aws_things: "{{ __fleet_aws_arn }}:ec2:{{ fleet_aws_region }}:{{ __fleet_aws_caller.account }}"
 # The inbound rules of each tier's security group.
 __fleet_aws_access: >-

@@ -14,6 +14,8 @@ fleet_aws_region: eu-central-1 # set it in app.aws_ec2.yml too
 fleet_aws_zones: {a: eu-central-1a, b: eu-central-1b, c: eu-central-1c}
 fleet_aws_image: ""
 fleet_aws_public_key_file: "{{ lookup('ansible.builtin.env', 'HOME') }}/.ssh/id_ed25519.pub"
+# The IAM policy from docs/aws-policy.json, which limits all roles.
+fleet_aws_policy: freehold
 
 # A network for each tier, with a quarter for each zone. AWS reserves the first four addresses and the last one of each
 # quarter.

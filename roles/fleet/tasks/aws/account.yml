@@ -1,9 +1,5 @@
 ---
 # The encryption key of the disks, the hosts' permissions on AWS, Ansible's SSH key, and the users' Elastic IP.
-- name: Read the account's identity
-  amazon.aws.aws_caller_info:
-  register: __fleet_aws_caller
-
 - name: Create the encryption key for disks
   amazon.aws.kms_key:
     alias: "{{ __fleet_aws_name }}"
@@ -17,10 +13,18 @@
   amazon.aws.iam_role:
     name: "{{ __fleet_aws_role }}-{{ item }}"
     assume_role_policy_document: "{{ __fleet_aws_trust | to_json }}"
-    create_instance_profile: true
+    boundary: "{{ __fleet_aws_boundary or omit }}"
+    # The module cannot do both.
+    create_instance_profile: "{{ not fleet_aws_policy }}"
     managed_policies: []
     tags: "{{ __fleet_aws_tags }}"
   loop: "{{ topology_tiers }}"
+
+- name: Create the instance profiles of roles with a boundary
+  amazon.aws.iam_instance_profile:
+    name: "{{ __fleet_aws_role }}-{{ item }}"
+    role: "{{ __fleet_aws_role }}-{{ item }}"
+  loop: "{{ topology_tiers if fleet_aws_policy else [] }}"
 
 - name: Import Ansible's SSH key
   amazon.aws.ec2_key:

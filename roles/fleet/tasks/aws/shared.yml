@@ -9,6 +9,10 @@
   delegate_to: localhost
   become: false
   block:
+    - name: Read the account's identity
+      amazon.aws.aws_caller_info:
+      register: __fleet_aws_caller
+
     - name: Check the quotas, the instance types and the addresses before anything is created
       freehold.platform.aws_room:
         region: "{{ fleet_aws_region }}"
@@ -17,6 +21,7 @@
         group: "{{ fleet_aws_app | combine({'places': fleet_aws_zones.values() | list}) }}"
         elastic_ips: "{{ [topology_elastic_ip] + __fleet_aws_ways_out }}"
         rules: "{{ __fleet_aws_access.values() | map('freehold.platform.aws_rule_count') | max }}"
+        policy: "{{ __fleet_aws_boundary }}"
 
     # Before the network, which takes minutes: AWS needs time until a new role works everywhere.
     - name: Create the keys and the roles
