@@ -33,7 +33,7 @@ _NO_VERSION_LEFT = (
 )
 _OF_VOLUMES = b"</size><snapshotId/><multiAttachEnabled>false</multiAttachEnabled><availabilityZone>"
 _CLIENTS = {"servicequotas": "service-quotas"}
-_ID = re.compile(r"(i|vol|eni|vpc|subnet|sg|igw|rtb|nat|eipalloc|lt|ami|snap)-[0-9a-f]+")
+_ID = re.compile(r"(i|vol|eni|vpc|subnet|sg|igw|rtb|nat|eipalloc|lt|ami|snap|eice)-[0-9a-f]+")
 _SCOPE = re.compile(r"/([a-z0-9]+)/aws4_request")
 
 
@@ -108,7 +108,7 @@ class Amazon:
         if template := ec2.launch_template_name_to_ids.get(given.get("LaunchTemplateName")):
             things[template] = template
         owners = {name: ec2.tags.get(thing, {}).get("freehold", "") for name, thing in things.items()}
-        return replace(request, owners=owners)
+        return replace(request, owners={name: self.gaps.owners.get(name, owner) for name, owner in owners.items()})
 
     @property
     def environment(self) -> dict[str, str]:

@@ -21,7 +21,8 @@ ROOT = Path(__file__).resolve().parent.parent.parent
 class Account:
     """An account, and the playbooks on it."""
 
-    def __init__(self, amazon: Amazon, folder: Path) -> None:
+    def __init__(self, amazon: Amazon, folder: Path, name: str = "aws") -> None:
+        self.name = name
         self.amazon = amazon
         self.folder = folder
         self.said: list[str] = []  # by the last playbook
@@ -35,13 +36,13 @@ class Account:
             "fleet_aws_image": IMAGE,
         }
 
-    def play(self, playbook: str, inventory: str = "inventories/aws", **variables: object) -> set[tuple[str, str]]:
+    def play(self, playbook: str, inventory: str = "", **variables: object) -> set[tuple[str, str]]:
         """Run a playbook and return what it changed: host and task."""
         env = playbooks.environment(
             ANSIBLE_STDOUT_CALLBACK="ansible.posix.json", ANSIBLE_LOAD_CALLBACK_PLUGINS="1", **self.amazon.environment
         )
         given = json.dumps(self.variables | variables)
-        command = ["ansible-playbook", "-i", inventory, "-e", given, playbook]
+        command = ["ansible-playbook", "-i", inventory or f"inventories/{self.name}", "-e", given, playbook]
         done = subprocess.run(command, capture_output=True, text=True, check=False, env=env, cwd=ROOT)
         said: dict[str, Any] = json.loads(done.stdout[done.stdout.index("{\n") :])
         results = [
@@ -60,7 +61,7 @@ class Account:
     def hosts(self, *states: str) -> dict[str, dict[str, Any]]:
         """Return the instances of the inventory by the tag `Name`, or by identifier where they have none."""
         filters = [
-            {"Name": "tag:freehold", "Values": ["freehold-aws"]},
+            {"Name": "tag:freehold", "Values": [f"freehold-{self.name}"]},
             {"Name": "instance-state-name", "Values": list(states or ["running"])},
         ]
         found = [each for r in self.ec2.describe_instances(Filters=filters)["Reservations"] for each in r["Instances"]]

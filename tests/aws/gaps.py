@@ -42,6 +42,12 @@ class Gaps:
     # Errors of the next calls of an operation, each with its code and message.
     errors: dict[str, list[tuple[str, str]]] = field(default_factory=dict)
     denied: set[str] = field(default_factory=set)
+    # While it is set, new endpoints fail with it.
+    endpoint_error: str = ""
+    # The tag `freehold` of resources that moto does not know.
+    owners: dict[str, str] = field(default_factory=dict)
+    # The states that each endpoint has yet to show, one for each look. The last one stays.
+    _endpoints: dict[str, list[str]] = field(default_factory=dict)
     _activities: list[str] = field(default_factory=list)
     _numbers: itertools.count[int] = field(default_factory=lambda: itertools.count(1))
 
@@ -52,9 +58,14 @@ class Gaps:
             return refusal(service, code, f"You are not authorized to perform {service}:{operation}")
         if self.errors.get(operation):
             return refusal(service, *self.errors[operation].pop(0))
+        if operation == "DeleteSubnet" and set(self.endpoint_states()) - {"delete-complete"}:
+            return refusal(service, "DependencyViolation", "The subnet has dependencies and cannot be deleted.")
         own: dict[str, Callable[[Parameters], Answer]] = {
             "GetServiceQuota": self._quota,
             "DescribeScalingActivities": self._scaling_activities,
+            "CreateInstanceConnectEndpoint": self._create_endpoint,
+            "DescribeInstanceConnectEndpoints": self._describe_endpoints,
+            "DeleteInstanceConnectEndpoint": self._delete_endpoint,
         }
         return own[operation](parameters) if operation in own else None
 
@@ -79,3 +90,29 @@ class Gaps:
         return Answer(
             f"<{name}Response><{name}Result><Activities>{members}</Activities></{name}Result></{name}Response>"
         )
+
+    def endpoint_states(self) -> list[str]:
+        """Return the current state of each Instance Connect Endpoint."""
+        return [states[0] for states in self._endpoints.values()]
+
+    def _create_endpoint(self, parameters: Parameters) -> Answer:
+        name, tag = f"eice-{next(self._numbers)}", "TagSpecification.1.Tag.1"
+        self.owners[name] = parameters[f"{tag}.Value"] if parameters.get(f"{tag}.Key") == "freehold" else ""
+        last = "create-failed" if self.endpoint_error else "create-complete"
+        self._endpoints[name] = ["", "create-in-progress", last]  # at first it is not listed
+        made = f"<instanceConnectEndpointId>{name}</instanceConnectEndpointId>"
+        return Answer(f"<Response><instanceConnectEndpoint>{made}</instanceConnectEndpoint></Response>")
+
+    def _describe_endpoints(self, _: Parameters) -> Answer:
+        shown = {name: states.pop(0) if states[1:] else states[0] for name, states in self._endpoints.items()}
+        items = "".join(
+            f"<item><instanceConnectEndpointId>{name}</instanceConnectEndpointId><state>{state}</state>"
+            f"<stateMessage>{escape(self.endpoint_error)}</stateMessage></item>"
+            for name, state in shown.items()
+            if state
+        )
+        return Answer(f"<Response><instanceConnectEndpointSet>{items}</instanceConnectEndpointSet></Response>")
+
+    def _delete_endpoint(self, parameters: Parameters) -> Answer:
+        self._endpoints[parameters["InstanceConnectEndpointId"]] = ["delete-in-progress", "delete-complete"]
+        return Answer("<Response/>")

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.support import plugins
 
 aws = plugins.load("filter/aws")
@@ -41,3 +43,22 @@ def test_a_host_of_several_tiers_must_be_in_all_their_networks_and_not_belong_to
     assert aws.wrongly_shared(networks, addresses, {"app": ["node1"], "ops": ["node1"]}) == [
         "node1 must be in the group edge too, or in app alone (it is in app, ops)"
     ]
+
+
+@pytest.mark.parametrize(
+    ("changes", "said"),
+    [
+        ({}, ""),
+        ({"zone": "d"}, "zone must be one of a (it is 'd')"),
+        ({"address": "here"}, "address must be an IPv4 address in fleet_aws_network (it is 'here')"),
+        ({"address": "10.40.0.10"}, "address must be in 10.40.0.0/16, outside the networks of the tiers"),
+        ({"address": "10.40.112.2"}, "address must be from 10.40.112.4 to 10.40.112.14"),
+        ({"address": "10.40.113.10"}, "topology_controller_networks must have 10.40.113.10/32"),
+    ],
+)
+def test_the_controller_has_a_subnet_of_its_own_that_the_hosts_accept(changes: dict[str, str], said: str) -> None:
+    controller = {"zone": "a", "address": "10.40.112.10"} | changes
+    places, networks = {"a": "eu-central-1a"}, {"edge": ["10.40.0.0/20"]}
+    problem = aws.controller_problem(controller, places, "10.40.0.0/16", networks, ["10.40.112.0/28"])
+    assert problem.startswith(said) if said else problem == ""
+    assert aws.subnets(networks, places, controller)[0]["tier"] == "edge"

@@ -6,6 +6,7 @@ import hashlib
 import ipaddress
 import sys
 from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -88,16 +89,57 @@ def rule_count(rules: Iterable[Mapping[str, Any]]) -> int:
     return sum(len(rule.get("ports", [""])) * (1 if isinstance(each, str) else len(each)) for rule, each in sources)
 
 
-def subnets(networks: Mapping[str, list[str]], places: Mapping[str, str]) -> list[dict[str, str]]:
+def subnets(
+    networks: Mapping[str, list[str]], places: Mapping[str, str], controller: Mapping[str, Any] | None = None
+) -> list[dict[str, str]]:
     """Return a subnet for each tier in each zone: `tier`, `zone`, `place`, the zone's name at Amazon, and `network`.
 
-    A tier's network is cut into quarters, in the order of the zones' names; the fourth is kept.
+    A tier's network is cut into quarters, in the order of the zones' names; the fourth is kept. The controller has a
+    subnet of its own, so that no firewall takes it for a host of a tier.
     """
-    return [
+    found = [
         {"tier": tier, "zone": zone, "place": places[zone], "network": str(network)}
         for tier, (first, *_) in networks.items()
         for zone, network in zip(sorted(places), ipaddress.ip_network(first).subnets(2), strict=False)
     ]
+    with suppress(KeyError, ValueError):  # there is none, or `controller_problem` reports it
+        zone, own = (controller or {})["zone"], _controller_subnet((controller or {})["address"])
+        found.append({"tier": "controller", "zone": zone, "place": places[zone], "network": str(own)})
+    return found
+
+
+def _controller_subnet(address: object) -> ipaddress.IPv4Network:
+    return ipaddress.IPv4Network(f"{address}/28", strict=False)
+
+
+def controller_problem(
+    controller: Mapping[str, Any],
+    places: Mapping[str, str],
+    vpc: str,
+    networks: Mapping[str, list[str]],
+    allowed: Sequence[str],
+) -> str:
+    """Return what is wrong with the zone and the address of the controller, or an empty text."""
+    if not controller:
+        return ""
+    try:
+        own, whole = _controller_subnet(controller.get("address")), ipaddress.IPv4Network(vpc)
+    except ValueError:
+        return f"address must be an IPv4 address in fleet_aws_network (it is '{controller.get('address', '')}')"
+    address, zone = ipaddress.IPv4Address(controller["address"]), controller.get("zone", "")
+    taken = [each for tier in networks.values() for each in tier if own.overlaps(ipaddress.IPv4Network(each))]
+    rules = {
+        f"zone must be one of {', '.join(places)} (it is '{zone}')": zone in places,
+        f"address must be in {vpc}, outside the networks of the tiers (it is {address})": own.subnet_of(whole)
+        and not taken,
+        f"address must be from {own[4]} to {own[-2]}, because AWS reserves the others (it is {address})": (
+            own[4] <= address <= own[-2]
+        ),
+        f"topology_controller_networks must have {address}/32, or the hosts refuse its logins": any(
+            address in ipaddress.ip_network(each, strict=False) for each in allowed
+        ),
+    }
+    return "; ".join(message for message, holds in rules.items() if not holds)
 
 
 def misplaced(
@@ -204,6 +246,7 @@ class FilterModule:
     def filters(self) -> dict[str, Any]:
         """Return the filters by name."""
         return {
+            "aws_controller_problem": controller_problem,
             "aws_disks": disks,
             "aws_image": image,
             "aws_misplaced": misplaced,

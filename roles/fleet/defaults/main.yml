@@ -20,3 +20,4 @@ fleet_aws_disk_gb: 30
 fleet_aws_instance: ""
 fleet_aws_nat_gateways: true
 fleet_aws_policy: ""
+fleet_aws_controller: {}

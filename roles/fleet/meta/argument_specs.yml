@@ -128,6 +128,13 @@ argument_specs:
           every role, so that no role can do more than you. If it is empty, roles have no boundary.
         type: str
         default: ""
+      fleet_aws_controller:
+        description: >-
+          An instance from which you run Ansible, reached through an Instance Connect Endpoint. Its keys are C(zone),
+          C(address), C(instance_type) (default t3.medium) and C(disk_gb) (default 30). The last two apply only to a
+          new instance. It gets the /28 of its address as a subnet. If this is empty, none is created.
+        type: dict
+        default: {}
       fleet_aws_app:
         description: The Auto Scaling group of the app hosts.
         type: dict

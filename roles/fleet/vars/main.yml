@@ -84,7 +84,17 @@ __fleet_aws_name: "freehold-{{ inventory_dir | basename }}"
 # An IAM role exists in all regions of the account, so its name contains the region.
 __fleet_aws_role: "{{ __fleet_aws_name }}-{{ fleet_aws_region }}"
 __fleet_aws_tags: {freehold: "{{ __fleet_aws_name }}"}
-__fleet_aws_subnets: "{{ topology_tier_networks | freehold.platform.aws_subnets(fleet_aws_zones) }}"
+__fleet_aws_subnets: >-
+  {{ topology_tier_networks | freehold.platform.aws_subnets(fleet_aws_zones, fleet_aws_controller) }}
+__fleet_aws_profiles: "{{ topology_tiers + (['controller'] if fleet_aws_controller else []) }}"
+__fleet_aws_controller: "{{ {'instance_type': 't3.medium', 'disk_gb': 30} | combine(fleet_aws_controller) }}"
+__fleet_aws_controller_filters:
+  "tag:freehold": "{{ __fleet_aws_name }}"
+  "tag:tier": controller
+  instance-state-name: [pending, running, stopping, stopped]
+__fleet_aws_controller_problem: >-
+  {{ fleet_aws_controller | freehold.platform.aws_controller_problem(
+       fleet_aws_zones, fleet_aws_network, topology_tier_networks, topology_controller_networks) }}
 __fleet_aws_trust:
   Version: "2012-10-17"
   Statement: [{Effect: Allow, Principal: {Service: ec2.amazonaws.com}, Action: sts:AssumeRole}]
@@ -148,6 +158,10 @@ __fleet_aws_hosts: >-
         'instance_type': host.fleet_aws_instance_type | default(host.aws_instance_type) | default(''),
         'addresses': [host.address, host.fleet_aws_second_address | default(host.aws_second_address) | default('')]
                      | select | list}) -%}
+  {%- endfor -%}
+  {%- for host in [__fleet_aws_controller] if fleet_aws_controller -%}
+  {%- set _ = found.append({'name': 'controller', 'place': fleet_aws_zones[host.zone],
+                            'instance_type': host.instance_type, 'addresses': [host.address]}) -%}
   {%- endfor -%}
   {{ found }}
 __fleet_aws_permanent: >-
@@ -270,6 +284,12 @@ __fleet_aws_rules:
       ('{{ fleet_aws_public_key_file }}' does not exist).
   - that: __fleet_aws_misplaced | length == 0
     msg: "address: {{ __fleet_aws_misplaced | join('; ') }}."
+  - that: __fleet_aws_controller_problem == ''
+    msg: "fleet_aws_controller: {{ __fleet_aws_controller_problem }}."
+  - that: fleet_aws_controller | length == 0 or fleet_aws_policy | length > 0
+    msg: >-
+      fleet_aws_policy must be the name of the policy from docs/aws-policy.json (it is empty). The role of
+      fleet_aws_controller gets this policy.
   - that: __fleet_aws_wrongly_shared | length == 0
     msg: "Hosts in several tiers: {{ __fleet_aws_wrongly_shared | join('; ') }}."
   - that: fleet_aws_app.min >= (0 if __fleet_aws_declared else 1) and fleet_aws_app.max >= fleet_aws_app.min

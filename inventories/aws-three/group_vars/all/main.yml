@@ -13,7 +13,9 @@ topology_state_dir: "{{ inventory_dir }}/../../.state/{{ inventory_dir | basenam
 fleet_aws_region: eu-central-1 # set it in app.aws_ec2.yml too
 fleet_aws_zones: {a: eu-central-1a, b: eu-central-1b, c: eu-central-1c}
 fleet_aws_image: ""
-fleet_aws_public_key_file: "{{ lookup('ansible.builtin.env', 'HOME') }}/.ssh/id_ed25519.pub"
+# An SSH key for this environment alone, because the controller gets a copy.
+ansible_private_key_file: "{{ topology_state_dir }}/id_ed25519"
+fleet_aws_public_key_file: "{{ topology_state_dir }}/id_ed25519.pub"
 # The IAM policy from docs/aws-policy.json, which limits all roles.
 fleet_aws_policy: freehold
 
@@ -29,9 +31,10 @@ topology_tier_networks:
   replica: [10.40.64.0/20]
   shard: [10.40.80.0/20]
   broker: [10.40.96.0/20]
-# Networks from which Ansible connects: here that of the ops tier. It can also be a network that is connected to the
-# VPC.
-topology_controller_networks: [10.40.16.0/20]
+# The instance from which you run Ansible. Its address is outside the networks of the tiers.
+fleet_aws_controller: {zone: c, address: 10.40.112.10}
+# Networks from which Ansible connects. One can also be a network that is connected to the VPC.
+topology_controller_networks: [10.40.112.10/32]
 # This address carries no traffic. It marks the edge host that has the Elastic IP of the users. It is in the quarter
 # without a zone, so AWS gives it to no host.
 topology_vip: 10.40.12.30

@@ -31,6 +31,8 @@ topology_tier_networks:
 # Networks from which Ansible connects: here that of the ops tier. It can also be a network that is connected to the
 # VPC.
 topology_controller_networks: [10.40.16.0/20]
+# An instance from which you run Ansible. To use it, put 10.40.112.10/32 into the list above.
+# fleet_aws_controller: {zone: c, address: 10.40.112.10}
 # This address carries no traffic. It marks the edge host that has the Elastic IP of the users. It is in the quarter
 # without a zone, so AWS gives it to no host.
 topology_vip: 10.40.12.30

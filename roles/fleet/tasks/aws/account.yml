@@ -9,22 +9,22 @@
     tags: "{{ __fleet_aws_tags }}"
   register: __fleet_aws_key
 
-- name: Create an IAM role for the hosts of each tier
+- name: Create an IAM role for the hosts of each tier, and for the controller
   amazon.aws.iam_role:
     name: "{{ __fleet_aws_role }}-{{ item }}"
     assume_role_policy_document: "{{ __fleet_aws_trust | to_json }}"
     boundary: "{{ __fleet_aws_boundary or omit }}"
     # The module cannot do both.
     create_instance_profile: "{{ not fleet_aws_policy }}"
-    managed_policies: []
+    managed_policies: "{{ [__fleet_aws_boundary] if item == 'controller' else [] }}"
     tags: "{{ __fleet_aws_tags }}"
-  loop: "{{ topology_tiers }}"
+  loop: "{{ __fleet_aws_profiles }}"
 
 - name: Create the instance profiles of roles with a boundary
   amazon.aws.iam_instance_profile:
     name: "{{ __fleet_aws_role }}-{{ item }}"
     role: "{{ __fleet_aws_role }}-{{ item }}"
-  loop: "{{ topology_tiers if fleet_aws_policy else [] }}"
+  loop: "{{ __fleet_aws_profiles if fleet_aws_policy else [] }}"
 
 - name: Import Ansible's SSH key
   amazon.aws.ec2_key:

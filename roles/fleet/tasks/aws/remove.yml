@@ -12,12 +12,12 @@
     name: "{{ __fleet_aws_name }}-app"
     state: absent
 
-- name: Terminate builders that an interrupted ansible/image.yml left
+- name: Terminate the controller, and builders that an interrupted ansible/image.yml left
   amazon.aws.ec2_instance:
     state: absent
     filters:
       "tag:freehold": "{{ __fleet_aws_name }}"
-      "tag:tier": image
+      "tag:tier": [controller, image]
       instance-state-name: [pending, running, stopping, stopped]
 
 - name: Look for images
@@ -77,7 +77,7 @@
     name: "{{ __fleet_aws_role }}-{{ item }}"
     state: absent
     delete_instance_profile: true
-  loop: "{{ topology_tiers }}"
+  loop: "{{ topology_tiers + ['controller'] }}"
 
 - name: Remove Ansible's SSH key
   amazon.aws.ec2_key:

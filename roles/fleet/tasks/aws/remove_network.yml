@@ -1,4 +1,17 @@
 ---
+- name: Look for security groups
+  amazon.aws.ec2_security_group_info:
+    filters: {vpc-id: "{{ __fleet_aws_net.id }}", "tag:freehold": "{{ __fleet_aws_name }}"}
+  register: __fleet_aws_walls
+
+# Its security group is created before it, and removed after it.
+- name: Remove the Instance Connect Endpoint
+  freehold.platform.aws_connect_endpoint:
+    region: "{{ fleet_aws_region }}"
+    name: "{{ __fleet_aws_name }}"
+    state: absent
+  when: __fleet_aws_name ~ '-endpoint' in __fleet_aws_walls.security_groups | map(attribute='group_name')
+
 - name: Look for NAT gateways
   amazon.aws.ec2_vpc_nat_gateway_info:
     filters: {vpc-id: "{{ __fleet_aws_net.id }}", state: [pending, available]}
@@ -57,19 +70,22 @@
 # The rules go first, because they refer to the other groups.
 - name: Remove the rules of the security groups
   amazon.aws.ec2_security_group:
-    name: "{{ __fleet_aws_name }}-{{ item }}"
-    description: "{{ item }} hosts of {{ __fleet_aws_name }}"
+    name: "{{ item.group_name }}"
+    description: "{{ item.description }}"
     vpc_id: "{{ __fleet_aws_net.id }}"
     rules: []
     rules_egress: []
-  loop: "{{ topology_tiers }}"
+  loop: "{{ __fleet_aws_walls.security_groups }}"
+  loop_control:
+    label: "{{ item.group_name }}"
 
 - name: Remove the security groups
   amazon.aws.ec2_security_group:
-    name: "{{ __fleet_aws_name }}-{{ item }}"
-    vpc_id: "{{ __fleet_aws_net.id }}"
+    group_id: "{{ item.group_id }}"
     state: absent
-  loop: "{{ topology_tiers }}"
+  loop: "{{ __fleet_aws_walls.security_groups }}"
+  loop_control:
+    label: "{{ item.group_name }}"
 
 - name: Remove the VPC
   amazon.aws.ec2_vpc_net:

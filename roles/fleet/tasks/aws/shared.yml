@@ -30,5 +30,9 @@
     - name: Create the network
       ansible.builtin.import_tasks: network.yml
 
+    - name: Create the controller
+      ansible.builtin.include_tasks: "{{ role_path }}/tasks/aws/controller.yml"
+      when: fleet_aws_controller | length > 0
+
     - name: Create the group of app hosts
       ansible.builtin.import_tasks: group.yml
