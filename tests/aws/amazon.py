@@ -82,7 +82,7 @@ class Amazon:
             answer = answer.replace(b"<fromPort>-1</fromPort>", b"").replace(b"<toPort>-1</toPort>", b"")
             # And of a volume it says what it has not.
             answer = answer.replace(b"</size><availabilityZone>", _OF_VOLUMES)
-            answer = self.gaps.amend(request.operation, answer) if request else answer
+            answer = self.gaps.amend(request.operation, request.parameters, answer) if request else answer
             headers = [(name, value) for name, value in begun[1] if name.lower() != "content-length"]
             start_response(begun[0], [*headers, ("Content-Length", str(len(answer)))])
             return [answer]

@@ -44,6 +44,8 @@ class Gaps:
     denied: set[str] = field(default_factory=set)
     # While it is set, new endpoints fail with it.
     endpoint_error: str = ""
+    # The private address to which each Elastic IP points.
+    private_addresses: dict[str, str] = field(default_factory=dict)
     # The tag `freehold` of resources that moto does not know.
     owners: dict[str, str] = field(default_factory=dict)
     # The states that each endpoint has yet to show, one for each look. The last one stays.
@@ -69,13 +71,22 @@ class Gaps:
         }
         return own[operation](parameters) if operation in own else None
 
-    def amend(self, operation: str, body: bytes) -> bytes:
+    def amend(self, operation: str, parameters: Parameters, body: bytes) -> bytes:
         """Return moto's answer as AWS would give it."""
+        if operation == "AssociateAddress" and "PrivateIpAddress" in parameters and b"associationId" in body:
+            self.private_addresses[parameters["AllocationId"]] = parameters["PrivateIpAddress"]
+        if operation == "DescribeAddresses":
+            body = re.sub(rb"<privateIpAddress>.*?</privateIpAddress>", b"", body)  # moto knows only first addresses
+            return re.sub(rb"<allocationId>(.*?)</allocationId>", self._with_private_address, body)
         if operation == "DescribeAutoScalingGroups" and self.launch_error:
             return re.sub(rb"<Instances>.*?</Instances>", b"<Instances/>", body, flags=re.DOTALL)
         if operation == "DescribeLaunchTemplateVersions":
             return body.replace(b"<metadataOptions>", b"<metadataOptions><state>applied</state>")
         return body
+
+    def _with_private_address(self, found: re.Match[bytes]) -> bytes:
+        address = self.private_addresses.get(found[1].decode())
+        return found[0] + (f"<privateIpAddress>{address}</privateIpAddress>".encode() if address else b"")
 
     def _quota(self, parameters: Parameters) -> Answer:
         return Answer(json.dumps({"Quota": {"Value": float(self.quotas[parameters["QuotaCode"]])}}))

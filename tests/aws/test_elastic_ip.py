@@ -141,6 +141,15 @@ def test_where_it_leads_here_nothing_is_changed(account: Account) -> None:
     assert len(account.calls("AssociateAddress")) == changed
 
 
+def test_an_address_that_points_to_the_first_address_of_this_host_is_corrected(account: Account) -> None:
+    """There it takes the place of the host's own public address."""
+    pointed = account.amazon.gaps.private_addresses
+    (allocation,) = pointed
+    pointed[allocation] = "10.40.0.17"
+    with account.program(account.edge1, HELD):
+        until(lambda: pointed[allocation] == "10.40.0.18", 20)
+
+
 def test_a_host_without_such_an_address_is_not_up(account: Account) -> None:
     """The run that configures it fails, and not the next failover."""
     with account.program(account.edge1, HELD, "freehold-none-edge") as running:

@@ -75,9 +75,9 @@ class ElasticIp:
                 raise
 
     def lead_here(self) -> None:
-        """Point the Elastic IP to this host, unless it does already."""
+        """Point the Elastic IP to the second address of this host, unless it does already."""
         found = self._look()
-        if found.get("InstanceId") != self._way["InstanceId"]:
+        if any(found.get(key) != self._way[key] for key in ("InstanceId", "PrivateIpAddress")):
             self._ec2.associate_address(AllocationId=found["AllocationId"], **self._way)
             print(
                 f"{found['PublicIp']} points to this host now (before: {found.get('InstanceId') or 'none'})", flush=True
