@@ -34,6 +34,14 @@ _NO_VERSION_LEFT = (
 _OF_VOLUMES = b"</size><snapshotId/><multiAttachEnabled>false</multiAttachEnabled><availabilityZone>"
 _CLIENTS = {"servicequotas": "service-quotas"}
 _ID = re.compile(r"(i|vol|eni|vpc|subnet|sg|igw|rtb|nat|eipalloc|lt|ami|snap|eice)-[0-9a-f]+")
+# The calls of Data Lifecycle Manager, by their method and whether their path names a policy.
+_OF_POLICIES = {
+    ("GET", False): "GetLifecyclePolicies",
+    ("GET", True): "GetLifecyclePolicy",
+    ("POST", False): "CreateLifecyclePolicy",
+    ("PATCH", True): "UpdateLifecyclePolicy",
+    ("DELETE", True): "DeleteLifecyclePolicy",
+}
 _SCOPE = re.compile(r"/([a-z0-9]+)/aws4_request")
 
 
@@ -97,7 +105,8 @@ class Amazon:
         if request.service == "iam":
             roles = list(iam_backends[ACCOUNT]["aws"].roles.values())
             found = {role.name: role.permissions_boundary_arn or "" for role in roles}
-            return replace(request, boundary=found.get(given.get("RoleName"), ""))
+            found |= self.gaps.user_boundaries
+            return replace(request, boundary=found.get(given.get("RoleName") or given.get("UserName"), ""))
         if key := request.service == "kms" and (given.get("KeyId") or given.get("TargetKeyId")):
             tagged = kms_backends[ACCOUNT][REGION].tagger.get_tag_dict_for_resource(key.rpartition("/")[2])
             return replace(request, owners={"key/1": tagged.get("freehold", "")})
@@ -159,6 +168,12 @@ def _read(environ: Mapping[str, Any], body: bytes) -> Request | None:
     scope = _SCOPE.search(environ.get("HTTP_AUTHORIZATION", ""))
     if not scope or _OWN in environ.get("HTTP_USER_AGENT", ""):
         return None
+    if scope[1] == "s3":  # only its method and its bucket are kept
+        return Request("s3", environ["REQUEST_METHOD"], {"Bucket": environ["PATH_INFO"].split("/")[1]})
+    if scope[1] == "dlm":
+        policy = environ["PATH_INFO"].removeprefix("/policies").strip("/")
+        operation = _OF_POLICIES[environ["REQUEST_METHOD"], bool(policy)]
+        return Request("dlm", operation, json.loads(body or b"{}") | ({"PolicyId": policy} if policy else {}))
     if target := environ.get("HTTP_X_AMZ_TARGET"):
         return Request(scope[1], target.rpartition(".")[2], json.loads(body or b"{}"))
     parameters = dict(parse_qsl(body.decode(), keep_blank_values=True))
@@ -170,7 +185,7 @@ def complaints(requests: Iterable[Request]) -> set[str]:
     session = botocore.session.get_session()
     models: dict[str, ServiceModel] = {}
     found: set[str] = set()
-    for request in requests:
+    for request in (each for each in requests if each.service != "s3"):
         if request.service not in models:
             models[request.service] = session.get_service_model(_CLIENTS.get(request.service, request.service))
         model = models[request.service]
@@ -178,11 +193,12 @@ def complaints(requests: Iterable[Request]) -> set[str]:
             found.add(f"{request.service} has no {request.operation}")
             continue
         shape = model.operation_model(request.operation).input_shape
-        value = request.parameters if model.protocol == "json" else _nested(request.parameters)
+        protocol = model.protocol.removeprefix("rest-")
+        value = request.parameters if protocol == "json" else _nested(request.parameters)
         if shape is None:
             found |= {f"{request.operation} takes nothing"} if value else set()
         else:
-            found |= set(_judge(shape, value, request.operation, model.protocol))
+            found |= set(_judge(shape, value, request.operation, protocol))
     return found
 
 

@@ -44,6 +44,8 @@ class Gaps:
     denied: set[str] = field(default_factory=set)
     # While it is set, new endpoints fail with it.
     endpoint_error: str = ""
+    snapshot_policies: dict[str, dict[str, Any]] = field(default_factory=dict)
+    user_boundaries: dict[str, str] = field(default_factory=dict)
     # The private address to which each Elastic IP points.
     private_addresses: dict[str, str] = field(default_factory=dict)
     # The tag `freehold` of resources that moto does not know.
@@ -68,13 +70,21 @@ class Gaps:
             "CreateInstanceConnectEndpoint": self._create_endpoint,
             "DescribeInstanceConnectEndpoints": self._describe_endpoints,
             "DeleteInstanceConnectEndpoint": self._delete_endpoint,
+            "PutUserPermissionsBoundary": self._put_boundary,
         }
+        if service == "dlm":
+            return Answer(json.dumps(self._lifecycle_manager(operation, parameters)))
         return own[operation](parameters) if operation in own else None
 
     def amend(self, operation: str, parameters: Parameters, body: bytes) -> bytes:
         """Return moto's answer as AWS would give it."""
         if operation == "AssociateAddress" and "PrivateIpAddress" in parameters and b"associationId" in body:
             self.private_addresses[parameters["AllocationId"]] = parameters["PrivateIpAddress"]
+        if operation == "CreateUser" and "PermissionsBoundary" in parameters:
+            self._put_boundary(parameters)
+        if operation == "GetUser" and (boundary := self.user_boundaries.get(parameters.get("UserName", ""))):
+            element = f"<PermissionsBoundary><PermissionsBoundaryArn>{boundary}</PermissionsBoundaryArn>"
+            return body.replace(b"<User>", f"<User>{element}</PermissionsBoundary>".encode())
         if operation == "DescribeAddresses":
             body = re.sub(rb"<privateIpAddress>.*?</privateIpAddress>", b"", body)  # moto knows only first addresses
             return re.sub(rb"<allocationId>(.*?)</allocationId>", self._with_private_address, body)
@@ -127,3 +137,20 @@ class Gaps:
     def _delete_endpoint(self, parameters: Parameters) -> Answer:
         self._endpoints[parameters["InstanceConnectEndpointId"]] = ["delete-in-progress", "delete-complete"]
         return Answer("<Response/>")
+
+    def _put_boundary(self, parameters: Parameters) -> Answer:
+        self.user_boundaries[parameters["UserName"]] = parameters["PermissionsBoundary"]
+        return Answer("<PutUserPermissionsBoundaryResponse/>")
+
+    def _lifecycle_manager(self, operation: str, parameters: Parameters) -> dict[str, Any]:
+        policies, name = self.snapshot_policies, parameters.get("PolicyId") or f"policy-{next(self._numbers)}"
+        if operation == "GetLifecyclePolicies":
+            return {"Policies": [{"PolicyId": key, "Description": one["Description"]} for key, one in policies.items()]}
+        if operation == "GetLifecyclePolicy":
+            details = policies[name]["PolicyDetails"] | {"ResourceLocations": ["CLOUD"]}  # with a default of AWS
+            return {"Policy": policies[name] | {"PolicyDetails": details}}
+        if operation == "DeleteLifecyclePolicy":
+            del policies[name]
+        else:
+            policies.setdefault(name, {}).update(parameters)
+        return {"PolicyId": name}

@@ -72,7 +72,7 @@ def _needs(request: Request) -> Iterator[tuple[str, str, Context]]:
         context = {"autoscaling:LaunchTemplateVersionSpecified": str(version.isdigit()).lower()} if version else {}
         yield action, f"arn:aws:autoscaling:{REGION}:{ACCOUNT}:autoScalingGroup:1:autoScalingGroupName/{name}", context
     elif request.service == "s3":
-        yield action, f"arn:aws:s3:::{given['Bucket']}", {}
+        yield action if given["Bucket"] else "s3:ListAllMyBuckets", f"arn:aws:s3:::{given['Bucket']}", {}
     elif request.service == "dlm":
         yield action, f"arn:aws:dlm:{REGION}:{ACCOUNT}:policy/1", {}
     else:

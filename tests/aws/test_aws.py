@@ -203,6 +203,14 @@ def test_users_have_one_address_which_edge_hosts_may_lead_to_themselves_and_no_o
     assert [role_policy(account, tier) for tier in ("app", "data", "ops", "replica")] == [[]] * 4
 
 
+def test_an_inventory_without_the_options_gets_no_controller_bucket_or_snapshots(account: Account) -> None:
+    """They cost money."""
+    assert "controller" not in account.hosts()
+    assert account.amazon.client("s3").list_buckets()["Buckets"] == []
+    assert (account.amazon.gaps.endpoint_states(), account.amazon.gaps.snapshot_policies) == ([], {})
+    assert len(account.ec2.describe_addresses()["Addresses"]) == 4
+
+
 def test_a_host_that_is_gone_is_made_anew_with_its_addresses_and_nothing_else_changes(account: Account) -> None:
     """A second run, but for that. Users' address leads where the edge hosts had it lead."""
     lost, other = (account.hosts()[name] for name in ("edge1", "edge2"))

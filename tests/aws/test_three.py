@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import base64
 import configparser
+import re
 import subprocess
 from collections.abc import Iterator
 from typing import Any
@@ -18,6 +19,7 @@ from tests.aws.amazon import REGION, Amazon, complaints
 from tests.aws.conftest import Account, tags
 from tests.aws.permissions import BOUNDARY, FILE, denied
 from tests.inventory.conftest import variables
+from tests.support import plugins
 
 pytestmark = pytest.mark.slow("nine minutes", "aws")
 
@@ -133,6 +135,30 @@ def test_the_controller_has_the_policy_and_a_unit_for_the_autoscaler(account: Ac
     assert "export INVENTORY=aws-three\n" in files["/etc/profile.d/freehold.sh"]
 
 
+def test_backups_have_a_bucket_whose_versions_the_hosts_cannot_delete_and_volumes_have_snapshots(
+    account: Account,
+) -> None:
+    s3, iam, user = account.amazon.client("s3"), account.amazon.client("iam"), f"{NAME}-{REGION}-backups"
+    (bucket,) = [each["Name"] for each in s3.list_buckets()["Buckets"]]
+    assert s3.get_bucket_versioning(Bucket=bucket)["Status"] == "Enabled"
+    assert set(s3.get_public_access_block(Bucket=bucket)["PublicAccessBlockConfiguration"].values()) == {True}
+    (rule,) = s3.get_bucket_lifecycle_configuration(Bucket=bucket)["Rules"]
+    assert rule["NoncurrentVersionExpiration"] == {"NoncurrentDays": 30}
+    assert rule["Expiration"] == {"ExpiredObjectDeleteMarker": True}
+    (statement,) = iam.get_user_policy(UserName=user, PolicyName="backups")["PolicyDocument"]["Statement"]
+    assert statement["Resource"] == [f"arn:aws:s3:::{bucket}", f"arn:aws:s3:::{bucket}/*"]
+    assert not [action for action in statement["Action"] if "Version" in action or "*" in action]
+    assert account.amazon.gaps.user_boundaries == {user: BOUNDARY}
+    (url,) = re.findall(r"the url is (\S+)\. ", " ".join(account.said))
+    place = {"url": url, "region": REGION, "access_key": "a", "secret_key": "b"}
+    settings = plugins.load("filter/backup_places").backup_places({"offsite": place}, "")["places"]["offsite"]
+    assert settings["pgbackrest"]["s3-bucket"] == bucket
+    (policy,) = account.amazon.gaps.snapshot_policies.values()
+    (wanted,) = policy["PolicyDetails"]["TargetTags"]
+    chosen = [each for each in account.ec2.describe_volumes()["Volumes"] if wanted in each.get("Tags", [])]
+    assert {tags(each)["Name"] for each in chosen} == set(account.volumes())
+
+
 def test_a_launch_that_fails_is_reported_and_the_same_command_then_adds_the_host(account: Account) -> None:
     """The three hosts count as app hosts, and never belong to the group."""
     assert "app_hosts must be at least 3" in failure(account, "tests/aws/scale.yml", app_hosts=2)
@@ -174,8 +200,10 @@ def test_everything_is_removed_once_the_network_has_no_other_instance(account: A
         "volumes": account.volumes(),
         "roles": account.amazon.client("iam").list_roles()["Roles"],
         "endpoints": set(account.amazon.gaps.endpoint_states()) - {"delete-complete"},
+        "snapshot policies": account.amazon.gaps.snapshot_policies,
     }
     assert not any(left.values()), left
+    assert len(account.amazon.client("s3").list_buckets()["Buckets"]) == 1
     assert account.play("ansible/aws_destroy.yml", "", **given) == set()
 
 

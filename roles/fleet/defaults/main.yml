@@ -21,3 +21,5 @@ fleet_aws_instance: ""
 fleet_aws_nat_gateways: true
 fleet_aws_policy: ""
 fleet_aws_controller: {}
+fleet_aws_backup_days: 0
+fleet_aws_snapshot_days: 0

@@ -135,6 +135,16 @@ argument_specs:
           new instance. It gets the /28 of its address as a subnet. If this is empty, none is created.
         type: dict
         default: {}
+      fleet_aws_backup_days:
+        description: >-
+          If more than 0, creates an S3 bucket and a user for C(backup_offsite). The bucket keeps deleted and replaced
+          files for this many days.
+        type: int
+        default: 0
+      fleet_aws_snapshot_days:
+        description: Number of daily snapshots that AWS keeps of each volume in C(fleet_volumes). 0 takes none.
+        type: int
+        default: 0
       fleet_aws_app:
         description: The Auto Scaling group of the app hosts.
         type: dict

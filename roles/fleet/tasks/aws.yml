@@ -76,7 +76,9 @@
         modify_volume: true
         encrypted: true
         kms_key_id: "{{ (__fleet_aws_shared['__fleet_aws_key'] | default({})).key_arn | default('') }}"
-        tags: "{{ __fleet_aws_tags | combine({'host': inventory_hostname}) }}"
+        tags: >-
+          {{ __fleet_aws_tags | combine({'host': inventory_hostname},
+                                        {'snapshots': __fleet_aws_name} if fleet_aws_snapshot_days else {}) }}
         purge_tags: false
       loop: "{{ __fleet_aws_disks }}"
       loop_control:

@@ -134,6 +134,26 @@ __fleet_aws_door_policy:
       Resource: ["{{ __fleet_aws_things }}:instance/*", "{{ __fleet_aws_things }}:network-interface/*"]
       Condition:
         StringEquals: {"aws:ResourceTag/freehold": "{{ __fleet_aws_name }}", "aws:ResourceTag/tier": edge}
+# Names of buckets are global, so this one contains a checksum of the account and the region.
+__fleet_aws_bucket: >-
+  {{ __fleet_aws_name | lower | regex_replace('[^a-z0-9]', '-') | truncate(42, true, '', 0) }}-backups-{{
+     ([__fleet_aws_caller.account, __fleet_aws_role] | join | hash('sha256'))[:12] }}
+__fleet_aws_bucket_policy:
+  Version: "2012-10-17"
+  Statement:
+    - Effect: Allow
+      Action: [s3:AbortMultipartUpload, s3:DeleteObject, s3:GetObject, s3:ListBucket, s3:PutObject]
+      Resource:
+        - "{{ __fleet_aws_arn }}:s3:::{{ __fleet_aws_bucket }}"
+        - "{{ __fleet_aws_arn }}:s3:::{{ __fleet_aws_bucket }}/*"
+__fleet_aws_snapshot_trust:
+  Version: "2012-10-17"
+  Statement: [{Effect: Allow, Principal: {Service: dlm.amazonaws.com}, Action: sts:AssumeRole}]
+__fleet_aws_snapshot_policy:
+  Version: "2012-10-17"
+  Statement:
+    - {Effect: Allow, Action: [ec2:CreateSnapshot, ec2:DeleteSnapshot, ec2:Describe*], Resource: "*"}
+    - {Effect: Allow, Action: ec2:CreateTags, Resource: "{{ __fleet_aws_arn }}:ec2:*::snapshot/*"}
 # GovCloud and China have other partitions than `aws`.
 __fleet_aws_arn: "arn:{{ __fleet_aws_caller.arn.split(':')[1] }}"
 __fleet_aws_iam: "{{ __fleet_aws_arn }}:iam::{{ __fleet_aws_caller.account }}"
@@ -290,6 +310,8 @@ __fleet_aws_rules:
     msg: >-
       fleet_aws_policy must be the name of the policy from docs/aws-policy.json (it is empty). The role of
       fleet_aws_controller gets this policy.
+  - that: fleet_aws_snapshot_days >= 0 and fleet_aws_snapshot_days <= 1000
+    msg: "fleet_aws_snapshot_days must be from 0 to 1000 (it is {{ fleet_aws_snapshot_days }})."
   - that: __fleet_aws_wrongly_shared | length == 0
     msg: "Hosts in several tiers: {{ __fleet_aws_wrongly_shared | join('; ') }}."
   - that: fleet_aws_app.min >= (0 if __fleet_aws_declared else 1) and fleet_aws_app.max >= fleet_aws_app.min

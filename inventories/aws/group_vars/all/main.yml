@@ -47,3 +47,7 @@ fleet_hosts_max: "{{ fleet_aws_app.max }}"
 topology_service_images: >-
   {{ lookup('ansible.builtin.file', topology_state_dir ~ '/images.json') | from_json
      if (topology_state_dir ~ '/images.json') is file else {} }}
+
+# An S3 bucket for backups that keeps deleted files for this many days, and the number of daily snapshots of volumes.
+# fleet_aws_backup_days: 30
+# fleet_aws_snapshot_days: 7

@@ -72,12 +72,19 @@
     label: "{{ item.tags.Name }}"
   when: not fleet_keep_volumes
 
+# Existing snapshots stay, and so do the bucket for backups and its user.
+- name: End the daily snapshots
+  freehold.platform.aws_snapshots:
+    region: "{{ fleet_aws_region }}"
+    name: "{{ __fleet_aws_name }}"
+    days: 0
+
 - name: Remove the IAM roles of the hosts
   amazon.aws.iam_role:
     name: "{{ __fleet_aws_role }}-{{ item }}"
     state: absent
     delete_instance_profile: true
-  loop: "{{ topology_tiers + ['controller'] }}"
+  loop: "{{ topology_tiers + ['controller', 'snapshots'] }}"
 
 - name: Remove Ansible's SSH key
   amazon.aws.ec2_key:

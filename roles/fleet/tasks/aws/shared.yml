@@ -30,6 +30,9 @@
     - name: Create the network
       ansible.builtin.import_tasks: network.yml
 
+    - name: Create the bucket for backups, and schedule snapshots
+      ansible.builtin.import_tasks: backups.yml
+
     - name: Create the controller
       ansible.builtin.include_tasks: "{{ role_path }}/tasks/aws/controller.yml"
       when: fleet_aws_controller | length > 0

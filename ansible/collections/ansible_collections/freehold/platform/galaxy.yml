@@ -11,5 +11,6 @@ dependencies:
   amazon.aws: ">=10.1.0"
   ansible.posix: ">=2.1.0"
   ansible.utils: ">=6.0.0"
+  community.aws: ">=10.0.0"
   community.general: ">=11.4.0"
 build_ignore: [roles/*/molecule, dashboards/*.py, dashboards/*.yml, dashboards/sheets, "*__pycache__"]
