@@ -18,6 +18,9 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
+import boto3
+from botocore.exceptions import BotoCoreError, ClientError
+
 from freehold import playbooks
 from freehold.command import hint
 from freehold.fleet import ARRIVING, LEAVING, LOST, PRESENT, Fleet, FleetHost
@@ -145,6 +148,7 @@ class Group(Fleet):
         super().__init__(state)
         self._inventory = inventory
         self._found: list[FleetHost] = []
+        self._variables: dict[str, dict[str, Any]] = {}
         self._read_at = -math.inf
 
     def hosts(self) -> dict[str, list[FleetHost]]:
@@ -153,18 +157,33 @@ class Group(Fleet):
         Raises InventoryError if AWS does not answer.
         """
         if time.monotonic() - self._read_at >= GROUP_SECONDS:
-            told = playbooks.variables(self._inventory, GROUP_HOSTS, "group_names", "zone", "address")
+            names = ("group_names", "zone", "address", "fleet_aws_instance", "fleet_aws_region")
+            told = playbooks.variables(self._inventory, GROUP_HOSTS, *names)
+            # App hosts in hosts.yml do not belong to the group.
+            self._variables = {host: found for host, found in told.items() if found["fleet_aws_instance"]}
             self._found = [
                 FleetHost(host, found["zone"], found["address"], _state(found["group_names"]))
-                for host, found in sorted(told.items())
+                for host, found in sorted(self._variables.items())
             ]
             self._read_at = time.monotonic()
         return {"app": self._found}
 
     def lose(self, tier: str, names: Iterable[str]) -> bool:
-        """Leave it to Amazon, which replaces what is dead; ask it anew next."""
+        """Terminate dead hosts, so that the group replaces them; return whether there was one.
+
+        AWS checks only the machine, so it keeps a host whose programs hang. Raises InventoryError if AWS refuses.
+        """
         self._read_at = -math.inf
-        return False
+        lost = {name: self._variables[name] for name in names}
+        for name, found in lost.items():
+            try:
+                autoscaling = boto3.Session().client("autoscaling", region_name=found["fleet_aws_region"])
+                autoscaling.terminate_instance_in_auto_scaling_group(
+                    InstanceId=found["fleet_aws_instance"], ShouldDecrementDesiredCapacity=False
+                )
+            except (BotoCoreError, ClientError) as error:
+                raise playbooks.InventoryError(f"AWS did not terminate the dead host {name}: {error}") from None
+        return bool(lost)
 
 
 def _state(groups: Sequence[str]) -> str:
@@ -258,10 +277,8 @@ class Follower:
         """Return what is wanted, with only those hosts as dead that this machine cannot reach either.
 
         A declared host that recovered less than RETURN_SECONDS ago still counts as dead. In a tier that does not
-        replace declared hosts, they never count as dead. AWS replaces the dead hosts of its group itself.
+        replace declared hosts, they never count as dead.
         """
-        if isinstance(self.fleet, Group):
-            return replace(wanted, dead=frozenset())
         if wanted.dead is None:
             return wanted
         names = {*self.declared, *(host.name for host in self.fleet.hosts().get(self.tier.added, []))}
@@ -309,7 +326,11 @@ class Follower:
         ]
         number = f"scaling to {next_step.number} {self.tier.name} hosts ({wanted.reason})"
         self._tell(", ".join([number, *changes]))
-        self.fleet.lose(self.tier.added, next_step.lost)
+        try:
+            self.fleet.lose(self.tier.added, next_step.lost)
+        except playbooks.InventoryError:
+            self._not_before = time.monotonic() + PAUSE_SECONDS
+            raise
         self._reach = {}
         started = time.monotonic()
         problem = self._scale(next_step.number, "autoscale")
