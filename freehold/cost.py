@@ -12,7 +12,7 @@ import itertools
 import re
 import urllib.request
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from pathlib import Path
 from typing import Any
@@ -27,6 +27,9 @@ from freehold.progress import console
 FILE = Path(__file__).with_name("prices.yml")
 PRICE_LIST = "https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws"
 TIERS = ("edge", "ops", "data", "app", "replica", "shard", "broker")
+CONTROLLER = "controller"
+# Requests per second of a small and of a busy shop.
+RATES = (50, 500)
 HOURS = 730  # a month, as Amazon reckons
 SECONDS = HOURS * 3600
 MILLION = 1e6
@@ -64,7 +67,9 @@ LCU_GB = 1.0
 UNPRICED = (
     "traces (X-Ray): the price in this region is not known",
     "identity (Cognito): the number of users is not known, nor Keycloak's share of the cost of its host",
-    "on both sides: backups, Aurora I/O beyond one write per order, traffic between zones, support, and your time",
+    "on EC2: replication and monitoring between zones, which were not measured, and CPU credits of t3 instances",
+    "managed: Aurora I/O beyond one write per order, backups, and traffic between zones",
+    "on both sides: traffic through NAT gateways, keys (KMS), support, and your time",
 )
 
 
@@ -99,6 +104,9 @@ class Host:
     memory_gb: int
     disk_gb: float
     zone: str
+    is_behind_gateway: bool = False
+    """Whether it reaches the Internet through a NAT gateway. Otherwise it has a public address."""
+    snapshot_gb: float = 0
 
     @property
     def tiers(self) -> list[str]:
@@ -142,6 +150,11 @@ class Prices:
         sources = self._table["sources"]
         return {name: {**entry, "source": sources[entry["source"]]} for name, entry in self._table["prices"].items()}
 
+    @property
+    def rented(self) -> dict[str, Any]:
+        """Return the prices of servers at several providers."""
+        return dict(self._table["rented"])
+
     def cost(self, item: Item) -> float:
         """Return the USD of an item."""
         return float(self.entries[item.price]["usd"]) * item.quantity
@@ -157,27 +170,33 @@ def hosts(inventory: str) -> list[Host]:
     declared = f"{inventory}/hosts.yml" if asks_amazon else inventory
     asked = playbooks.variables(
         *(declared, "all", "group_names", "zone", "fleet_tier", "aws_instance_type", "fleet_volumes", "fleet_aws_app"),
-        *("memory_mb", "cpus"),
+        *("memory_mb", "cpus", "fleet_aws_disk_gb", "fleet_aws_nat_gateways", "fleet_aws_controller"),
+        "fleet_aws_snapshot_days",
     )
+    common = next(iter(asked.values()))
     found = []
     for name, said in sorted(asked.items()):
         tiers = [tier for tier in TIERS if tier in said["group_names"]] or [said["fleet_tier"]]
         if tiers[0] not in TIERS:
             raise InventoryError(f"{name} must be in one of the groups {', '.join(TIERS)}, which determine its size.")
         volumes = sum(volume["size_mb"] for volume in said["fleet_volumes"] or []) / 1024
-        disk_gb = max(SIZES[tier].disk_gb for tier in tiers) + volumes
+        disk_gb = float(said.get("fleet_aws_disk_gb") or max(SIZES[tier].disk_gb for tier in tiers)) + volumes
         instance_type = said["aws_instance_type"]
         if not instance_type and len(tiers) > 1:
             instance_type = _smallest(int(said["memory_mb"]), float(said["cpus"] or 1))
-        found.append(_host(name, " ".join(tiers), said["zone"], instance_type, disk_gb))
-    group = next(iter(asked.values()))["fleet_aws_app"]
-    if group:
+        host = _host(name, " ".join(tiers), said["zone"], instance_type, disk_gb)
+        found.append(replace(host, snapshot_gb=volumes if said.get("fleet_aws_snapshot_days") else 0))
+    if group := common["fleet_aws_app"]:
         zones = itertools.cycle(sorted({host.zone for host in found}))
         found += [
             _host(f"app{number + 1}", "app", next(zones), group["instance_type"], group["disk_gb"])
             for number in range(group["min"])
         ]
-    return found
+    if given := common.get("fleet_aws_controller"):
+        size = given.get("instance_type", "t3.medium"), given.get("disk_gb", 30)
+        found.append(_host(CONTROLLER, CONTROLLER, given["zone"], *size))
+    has_gateways = common.get("fleet_aws_nat_gateways") is not False
+    return [replace(host, is_behind_gateway=has_gateways and "edge" not in host.tiers) for host in found]
 
 
 def _smallest(memory_mb: int, cpus: float) -> str:
@@ -210,20 +229,26 @@ def _host(name: str, tier: str, zone: str, instance_type: str, disk_gb: float) -
 
 def own(machines: list[Host], load: Load) -> Iterator[Item]:
     """Tell what the inventory costs."""
-    for tier in sorted({host.tier for host in machines}, key=lambda tier: TIERS.index(tier.split()[0])):
+    for tier in sorted({host.tier for host in machines}, key=lambda tier: (*TIERS, CONTROLLER).index(tier.split()[0])):
         inside = [host for host in machines if host.tier == tier]
         for kind in sorted({host.instance_type for host in inside}):
             names = [host.name for host in inside if host.instance_type == kind]
             yield Item(f"{', '.join(names)}: {kind}", kind, len(names) * HOURS)
     yield Item("disks", "disk", sum(host.disk_gb for host in machines))
-    # Edge hosts have public addresses. All others reach the Internet through one gateway a zone.
-    zones = len({host.zone for host in machines if "edge" not in host.tiers})
-    if zones:
-        yield Item(f"NAT gateways for private hosts, {zones} zones", "nat_gateway", zones * HOURS)
-    # That by which users come, and that by which each edge host and each gateway goes out.
-    addresses = 1 + sum("edge" in host.tiers for host in machines) + zones
+    if gateways := len({host.zone for host in machines if host.is_behind_gateway}):
+        yield Item(f"NAT gateways for private hosts, {gateways} zones", "nat_gateway", gateways * HOURS)
+    # That by which users come, and that by which each public host and each gateway goes out.
+    addresses = 1 + sum(not host.is_behind_gateway for host in machines) + gateways
     yield Item("public IP addresses", "public_address", addresses * HOURS)
     yield Item("responses to users", "to_internet", load.gb)
+    if (zones := len({host.zone for host in machines})) > 1:
+        # Each goes to a host in any zone. The sender and the receiver both pay.
+        crossing = (load.gb + load.millions * LOG_LINE_BYTES / 1000) * (zones - 1) / zones
+        yield Item("traffic between zones: responses and log lines", "between_zones", 2 * crossing)
+    if data := [host.disk_gb for host in machines if "data" in host.tiers]:
+        yield Item("backups (S3), as large as the disks of one data host", "s3", max(data))
+    if snapshots := sum(host.snapshot_gb for host in machines):
+        yield Item("snapshots, as large as the volumes", "snapshot", snapshots)
 
 
 def managed(machines: list[Host], load: Load) -> Iterator[Item]:
@@ -251,13 +276,43 @@ def managed(machines: list[Host], load: Load) -> Iterator[Item]:
     yield Item("logs (CloudWatch), one line per request", "cloudwatch_logs", logged)
     yield Item("logs, stored for a month", "cloudwatch_logs_kept", logged)
     zones = len({host.zone for host in machines})
-    yield Item(f"NAT gateways for containers, {zones} zones", "nat_gateway", zones * HOURS)
+    # Containers can have public addresses instead, as hosts can.
+    if any(host.is_behind_gateway for host in machines):
+        yield Item(f"NAT gateways for containers, {zones} zones", "nat_gateway", zones * HOURS)
     yield Item("public IP addresses", "public_address", 2 * zones * HOURS)
     yield Item("responses to users", "to_internet", load.gb)
 
 
+def totals(machines: list[Host], load: Load) -> tuple[float, float, float]:
+    """Return the USD of the hosts, of the managed services without a WAF, and of the same with one."""
+    prices, items = Prices(), list(managed(machines, load))
+    without = [item for item in items if not item.price.startswith("waf_")]
+    return sum(map(prices.cost, own(machines, load))), sum(map(prices.cost, without)), sum(map(prices.cost, items))
+
+
+def _compare(machines: list[Host], load: Load) -> None:
+    """Print the totals at several loads. They differ so much that a single ratio would mislead."""
+    _say(f"\n{'requests/s':>12} {'EC2':>10} {'managed':>10} {'with WAF':>10}")
+    ratios = []
+    for rate in sorted({*RATES, load.requests}):
+        ours, *theirs = totals(machines, replace(load, requests=rate))
+        _say(f"{rate:>12g}" + "".join(f" {usd:>10,.0f}" for usd in (ours, *theirs)))
+        ratios += [usd / ours for usd in theirs]
+    _say(f"The managed services cost {min(ratios):.1f} to {max(ratios):.1f} times as much. Not included:")
+    for what in UNPRICED:
+        _say(f"  {what}")
+
+
+def _show_rented(rented: dict[str, Any]) -> None:
+    _say("\nThree servers in EUR per month, without extra disks, addresses and traffic")
+    _say(f"  {'':<22}" + "".join(f"{size:>22}" for size in rented["sizes"]))
+    for provider, types in rented["providers"].items():
+        _say(f"  {provider:<22}" + "".join(f"{name} {3 * eur:4.0f}".rjust(22) for name, eur in types.items()))
+    _say(f"  Prices of {rented['date']}, collected by {rented['credit']}.")
+
+
 def show(inventory: str, load: Load) -> None:
-    """Print both bills."""
+    """Print both bills, their totals at other loads, and the prices of rented servers."""
     prices = Prices()
     machines = hosts(inventory)
     bills = {
@@ -268,28 +323,25 @@ def show(inventory: str, load: Load) -> None:
         f"USD per month in {prices.region}, on demand, without taxes. Load: {load.requests:g} requests/s on average, "
         f"{load.orders:.0%} of them orders, with responses of {load.answer_kb:g} KB"
     )
-    totals = []
     for name, items in bills.items():
         _say(f"\n{name}")
         for item in items:
             entry = prices.entries[item.price]
             quantity = f"{item.quantity:,.0f} {entry['unit']}"
             _say(f"  {item.what:<56} {quantity:>20} x {entry['usd']:<8g} {prices.cost(item):>10,.2f}")
-        totals.append(sum(prices.cost(item) for item in items))
-        _say(f"  {'total':<88} {totals[-1]:>10,.2f}")
+        _say(f"  {'total':<88} {sum(map(prices.cost, items)):>10,.2f}")
+    _compare(machines, load)
     _say(
-        "\nThe sizes on both sides are assumptions: the platform was not measured on AWS. "
-        "To change the size of a host, set its `aws_instance_type`."
+        "The sizes on both sides are assumptions: the platform was not measured on AWS. "
+        f"To change the size of a host, set its `aws_instance_type`. Other regions than {prices.region} can cost more."
     )
-    _say(f"The managed services cost {totals[1] / totals[0]:.1f} times as much. Not included:")
-    for what in UNPRICED:
-        _say(f"  {what}")
     used = {item.price for items in bills.values() for item in items}
     dates = sorted(prices.entries[name]["date"] for name in used)
     _say(
         f"The prices are from {dates[0]} to {dates[-1]}. {paths.short(FILE)} lists their sources. "
         f"`{hint('prices')}` updates them."
     )
+    _show_rented(prices.rented)
 
 
 def refresh(base: str = PRICE_LIST, file: Path = FILE) -> bool:

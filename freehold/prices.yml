@@ -1,6 +1,6 @@
 ---
-# AWS prices in one region, without taxes, commitments and free tiers. Each price was read on 2026-11-29 in a public
-# file that quotes its source. `date` is the day on which that source was published. If no file had a price, it is
+# AWS prices in one region, without taxes, commitments and free tiers. Each price was read in a public file
+# that quotes its source. `date` is the day on which that source was published. If no file had a price, it is
 # missing here, and `make cost` lists the item as not counted. `make prices` updates the prices from the AWS price list,
 # in which `sku` or `usage_type` identifies the line. Instance types also have their `vcpu` and `memory_gb`.
 region: us-east-1
@@ -18,6 +18,7 @@ sources:
   sqs: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AWSQueueService/20260911124607/us-east-1/index.json
   cloudwatch: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonCloudWatch/20260831092148/us-east-1/index.json
   cloudwatch_logs: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonCloudWatch/20260915152028/us-east-1/index.json
+  s3: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonS3/20260831092225/us-east-1/index.json
   waf: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/awswaf/current/us-east-1/index.json
 
 prices:
@@ -35,6 +36,11 @@ prices:
     {usd: 0.1785, unit: hour, vcpu: 4, memory_gb: 8, source: ec2_types, date: 2026-02-09,
      offer: AmazonEC2, usage_type: "BoxUsage:c7i.xlarge", operation: RunInstances}
   disk: {usd: 0.08, unit: GB-month, source: ec2, date: 2026-09-09, offer: AmazonEC2, sku: JG3KUJMBRGHV3N8G}
+  snapshot: {usd: 0.05, unit: GB-month, source: ec2, date: 2026-09-01, offer: AmazonEC2, sku: 7U7TWP44UP36AT3R}
+  s3: {usd: 0.023, unit: GB-month, source: s3, date: 2026-08-31, offer: AmazonS3, sku: WP9ANXZGBYYSGJEA}
+  # For each direction.
+  between_zones:
+    {usd: 0.01, unit: GB, source: transfer, date: 2026-08-31, offer: AWSDataTransfer, sku: PNUBVW4CPC8XA46W}
 
   # What both need.
   public_address:
@@ -81,3 +87,15 @@ prices:
   cloudwatch_logs_kept:
     {usd: 0.03, unit: GB-month, source: cloudwatch_logs, date: 2026-09-15,
      offer: AmazonCloudWatch, usage_type: USE1-TimedStorage-ByteHrs}
+
+# One server in EUR per month, without taxes: for each size the cheapest x86 type that is not burstable and shares no
+# cores. `make prices` does not update these.
+rented:
+  credit: MoveInfra, CC BY 4.0
+  source: https://github.com/moveinfra/eu-cloud-prices/blob/09c584b695db5f288426e3bbd026e069ccf0576a/data/eu-cloud-prices.json
+  date: 2026-10-28
+  sizes: ["2 vCPUs, 8 GB", "4 vCPUs, 16 GB", "8 vCPUs, 32 GB"]
+  providers:
+    EC2, Frankfurt: {m6a.large: 67.86, m6a.xlarge: 135.73, m6a.2xlarge: 271.46}
+    Hetzner, Falkenstein: {CCX13: 42.99, CCX23: 85.99, CCX33: 138.49}
+    OVHcloud, Germany: {b3-8: 37.38, b3-16: 74.68, b3-32: 149.36}

@@ -81,7 +81,34 @@ def test_hosts_that_run_everything_count_as_app_hosts_in_part() -> None:
     shared = [cost.Host(f"node{n}", "edge ops data app", "c7i.large", 2, 4, 70, zone) for n, zone in enumerate("abc")]
     quantities = {item.price: item.quantity for item in cost.managed(shared, cost.Load())}
     assert quantities["fargate_cpu"] == pytest.approx(2 * 730)
-    assert "nat_gateway" not in {item.price for item in cost.own(shared, cost.Load())}
+    assert "nat_gateway" not in {item.price for bill in BILLS for item in bill(shared, cost.Load())}
+
+
+def test_traffic_between_zones_and_backups_are_on_the_bill_of_the_hosts() -> None:
+    """With two zones half of the responses and log lines cross, and both ends pay."""
+    quantities = {item.price: item.quantity for item in cost.own(HOSTS, cost.Load(requests=500, answer_kb=1))}
+    assert quantities["between_zones"] == pytest.approx(1314 * 1.45)
+    assert quantities["s3"] == 30
+
+
+def test_the_comparison_is_a_range_over_loads_with_and_without_a_waf(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    small, busy = (cost.totals(HOSTS, cost.Load(requests=rate)) for rate in (50, 500))
+    assert busy[2] - busy[1] == pytest.approx(5 + 6 + 1314 * 0.6)
+    monkeypatch.setattr(cost, "hosts", lambda _: HOSTS)
+    cost.show("any", cost.Load())
+    printed = capsys.readouterr().out
+    assert f"cost {small[1] / small[0]:.1f} to {busy[2] / busy[0]:.1f} times as much" in printed
+    assert "CCX13  129" in printed
+
+
+def test_the_options_of_an_inventory_on_aws_are_on_its_bill() -> None:
+    """The controller, public addresses instead of gateways, snapshots, and its own sizes of disks."""
+    quantities = {item.price: item.quantity for item in cost.own(cost.hosts("aws-three"), cost.Load())}
+    assert (quantities["t3.medium"], quantities["public_address"]) == (730, 5 * 730)
+    assert (quantities["disk"], quantities["snapshot"]) == (3 * (30 + 40) + 30, 3 * 40)
+    assert "nat_gateway" not in quantities
 
 
 @pytest.mark.parametrize("bill", BILLS)
@@ -113,8 +140,9 @@ def test_amazons_inventory_has_a_price_before_anything_is_made_there(monkeypatch
     """Without credentials; of app hosts, which are a group's, the fewest that it has."""
     for name in ("AWS_PROFILE", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"):
         monkeypatch.delenv(name, raising=False)
-    tiers = collections.Counter(host.tier for host in cost.hosts("aws"))
-    assert tiers == {"edge": 2, "ops": 2, "data": 3, "app": 2}
+    found = cost.hosts("aws")
+    assert collections.Counter(host.tier for host in found) == {"edge": 2, "ops": 2, "data": 3, "app": 2}
+    assert {host.tier for host in found if not host.is_behind_gateway} == {"edge"}
 
 
 @pytest.fixture
