@@ -28,9 +28,7 @@ topology_tier_networks:
   ops: [10.40.16.0/20, 10.40.0.0/20]
   data: [10.40.32.0/20, 10.40.0.0/20]
   app: [10.40.48.0/20, 10.40.0.0/20]
-  replica: [10.40.64.0/20]
-  shard: [10.40.80.0/20]
-  broker: [10.40.96.0/20]
+  # For hosts in these groups, add replica: [10.40.64.0/20], shard: [10.40.80.0/20] or broker: [10.40.96.0/20].
 # The instance from which you run Ansible. Its address is outside the networks of the tiers.
 fleet_aws_controller: {zone: c, address: 10.40.112.10}
 # Networks from which Ansible connects. One can also be a network that is connected to the VPC.
