@@ -114,6 +114,11 @@ class Amazon:
         if request.operation == "DeleteKeyPair":
             pair = ec2.key_pairs.get(given["KeyName"])
             things[f"key-pair/{given['KeyName']}"] = pair.id if pair else ""
+        if request.operation == "DisassociateRouteTable":  # it names only the association
+            tables = [
+                each.id for each in list(ec2.route_tables.values()) if given["AssociationId"] in each.associations
+            ]
+            things |= dict(zip(tables, tables, strict=True))
         if template := ec2.launch_template_name_to_ids.get(given.get("LaunchTemplateName")):
             things[template] = template
         owners = {name: ec2.tags.get(thing, {}).get("freehold", "") for name, thing in things.items()}
