@@ -87,7 +87,9 @@ def test_each_host_has_its_own_zone_volume_and_address_and_the_groups_of_its_tie
 
 def test_app_hosts_reach_the_internet_and_only_the_edge_is_open_to_it(account: Account) -> None:
     subnets = account.group()["VPCZoneIdentifier"].split(",")
-    assert {each["MapPublicIpOnLaunch"] for each in account.ec2.describe_subnets(SubnetIds=subnets)["Subnets"]} == {True}
+    assert {each["MapPublicIpOnLaunch"] for each in account.ec2.describe_subnets(SubnetIds=subnets)["Subnets"]} == {
+        True
+    }
     (table,) = account.ec2.describe_route_tables(Filters=[{"Name": "tag:freehold", "Values": [NAME]}])["RouteTables"]
     routed = {each["SubnetId"] for each in table["Associations"]}
     assert {*subnets, *(host["SubnetId"] for host in account.hosts().values())} <= routed

@@ -164,7 +164,7 @@ def misplaced(
 def wrongly_shared(
     networks: Mapping[str, list[str]], addresses: Mapping[str, str], groups: Mapping[str, list[str]]
 ) -> list[str]:
-    """Return a message for each host of several tiers that would be left to the group, or that firewalls would block."""
+    """Return a message for each host of several tiers that nothing would create, or that firewalls would block."""
     found = []
     for host, address in addresses.items():
         first, *others = _tiers_of(host, groups) or [""]

@@ -65,7 +65,7 @@ def _wait(aws: Aws, name: str, endpoint: str, timeout: float, *, until_gone: boo
     )
 
 
-def ensure(aws: Aws, name: str, state: str, timeout: float, subnet: str = "", group: str = "") -> dict[str, Any]:
+def ensure(aws: Aws, name: str, state: str, timeout: float, *, subnet: str = "", group: str = "") -> dict[str, Any]:
     """Create, replace or remove the endpoint."""
     ec2 = aws.client("ec2")
     found = _endpoints(ec2, name)
