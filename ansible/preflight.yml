@@ -130,7 +130,7 @@
 
     - name: Inspect the host and its connections
       freehold.platform.host_survey:
-        access: "{{ topology_access }}"
+        access: "{{ topology_all_access }}"
         addresses: "{{ topology_addresses }}"
         tiers: "{{ topology_tiers }}"
         loopback_ports: "{{ __preflight_loopback_ports }}"

@@ -162,7 +162,7 @@ __fleet_aws_things: "{{ __fleet_aws_arn }}:ec2:{{ fleet_aws_region }}:{{ __fleet
 # The inbound rules of each tier's security group.
 __fleet_aws_access: >-
   {%- set found = {} -%}
-  {%- set access = topology_access -%}
+  {%- set access = topology_all_access -%}
   {%- for tier in topology_tiers -%}
   {%- set _ = found.update({tier: access
         | freehold.platform.aws_security_rules(tier, groups, topology_controller_networks, __fleet_aws_name)}) -%}
