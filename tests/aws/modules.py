@@ -21,11 +21,11 @@ class Modules:
         self.ec2 = amazon.client("ec2")
         self.warnings: list[str] = []
 
-    def call(self, what: str, *, check_mode: bool = False, **options: object) -> dict[str, Any]:
+    def call(self, what: str, *, check_mode: object = False, **options: object) -> dict[str, Any]:
         """Return the result of `module.function`, with the message in `msg` if it fails."""
         file, function = what.split(".")
         module = importlib.import_module(f"ansible_collections.freehold.platform.plugins.modules.{file}")
-        aws = Aws(REGION, check_mode, poll_seconds=0.01, warnings=self.warnings)
+        aws = Aws(REGION, bool(check_mode), poll_seconds=0.01, warnings=self.warnings)
         self.warnings.clear()
         try:
             return dict(getattr(module, function)(aws, **options))

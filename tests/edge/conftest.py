@@ -15,7 +15,7 @@ from tests.support import images
 from tests.support.needs import converge, eventually, variables_file
 from tests.support.site import Site
 
-SERVICES = [
+SERVICES: list[dict[str, object]] = [
     {
         "name": "echo",
         "routes": [{"path": "/echo/"}, {"path": "/echo/public/", "cache": "everybody"}],

@@ -27,7 +27,7 @@ class Handler(BaseHTTPRequestHandler):
         got = {"path": self.path, "headers": {name.lower(): value for name, value in self.headers.items()}}
         more = {"length": len(body), "number": uuid.uuid4().hex, "padding": "x" * int(query.get("size", 0))}
         content = json.dumps(got | more).encode()
-        self.send_response(int(self.headers.get("X-Status") or query.get("status", 200)))
+        self.send_response(int(self.headers.get("X-Status") or query.get("status", "200")))
         for name in HEADERS:
             if name in query:
                 self.send_header(name, query[name])

@@ -48,12 +48,14 @@ def reserve(aws: Aws, vpc: str, addresses: list[str], state: str) -> dict[str, A
                 continue
             found = ec2.get_subnet_cidr_reservations(SubnetId=subnet["SubnetId"]).get("SubnetIpv4CidrReservations", [])
             missing = sorted(each for each in wanted if not any(each in ip_network(one["Cidr"]) for one in found))
-            for each in found if state == "absent" else missing:
-                if state == "absent" and not aws.check_mode:
-                    ec2.delete_subnet_cidr_reservation(SubnetCidrReservationId=each["SubnetCidrReservationId"])
-                elif not aws.check_mode:
+            for reservation in found if state == "absent" else []:
+                if not aws.check_mode:
+                    ec2.delete_subnet_cidr_reservation(SubnetCidrReservationId=reservation["SubnetCidrReservationId"])
+                changed = True
+            for address in missing if state == "present" else []:
+                if not aws.check_mode:
                     ec2.create_subnet_cidr_reservation(
-                        SubnetId=subnet["SubnetId"], Cidr=f"{each}/32", ReservationType="explicit"
+                        SubnetId=subnet["SubnetId"], Cidr=f"{address}/32", ReservationType="explicit"
                     )
                 changed = True
     except ClientError as error:
