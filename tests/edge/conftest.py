@@ -47,6 +47,9 @@ SETTINGS = {
     "haproxy_body_timeout_ms": BODY_SECONDS * 1000,
     "haproxy_failed_logins_per_source": FAILED_LOGINS,
     "firewall_new_connections_per_source": NEW_CONNECTIONS,
+    "haproxy_http3": True,
+    "haproxy_hsts_subdomains": True,
+    "haproxy_redirects": {"WWW.example.com": "example.com", "old.example.org": "https://example.com/old/"},
     "topology_trusted_proxies": [f"{{{{ lab_prefix }}}}.{PROXY}"],
 }
 

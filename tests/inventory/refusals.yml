@@ -314,6 +314,12 @@ haproxy:
     says: [haproxy_acme needs haproxy_acme_account_secret, make -s secrets]
   - vars: {haproxy_acme: true, haproxy_acme_directory: "http://ca.example.com", haproxy_certificate: /nowhere.pem}
     says: [haproxy_acme and haproxy_certificate are both set, "(it is 'http://ca.example.com')"]
+  - vars: {haproxy_acme: true, haproxy_acme_names: ["*.example.com"]}
+    says: [Names with * need haproxy_acme_dns]
+  - vars: {haproxy_acme_dns: cf, haproxy_acme_dns_settings: {CF_Token: "a\nb"}}
+    says: [haproxy_acme must be true, each with one line of text]
+  - vars: {haproxy_redirects: {a b: c, a.example: "http://b.example", b.example: B.example/x}}
+    says: [(it has a b), a.example must lead to an address such as, b.example must lead to a name that is not redirected]
   - vars: {haproxy_check_interval_ms: 10}
     says: [haproxy_check_interval_ms must be at least 100 (it is 10)]
   - vars: {topology_traces_ratio: 2}

@@ -17,7 +17,7 @@ from freehold.lab.images import golden_image_name
 TIERS = ("edge", "app", "data", "ops", "replica", "shard", "broker")
 STORES = {"etcd", "postgres", "valkey", "rabbitmq"}
 # By name or, where Amazon has none, by IANA's number.
-PROTOCOLS = {"tcp": "tcp", "vrrp": "112"}
+PROTOCOLS = {"tcp": "tcp", "udp": "udp", "vrrp": "112"}
 # What udev calls a volume, whatever its device's number is at this boot; its identifier without the dash follows.
 BY_ID = "/dev/disk/by-id/nvme-Amazon_Elastic_Block_Store_"
 

@@ -7,9 +7,17 @@ haproxy_acme: false
 haproxy_acme_directory: https://acme-v02.api.letsencrypt.org/directory
 haproxy_acme_names: >-
   {{ [topology_url | urlsplit('hostname')] + topology_services | map(attribute='routes') | flatten
-     | selectattr('host', 'defined') | map(attribute='host') | select | list }}
+     | selectattr('host', 'defined') | map(attribute='host') | select | list
+     + (haproxy_redirects | freehold.platform.edge_redirects).targets | list }}
 haproxy_acme_account_secret: ""
+# With a DNS provider, the names can be wildcards, and port 80 can stay closed.
+haproxy_acme_dns: ""
+haproxy_acme_dns_settings: {}
+haproxy_acme_dns_seconds: 120
 haproxy_hsts_seconds: 31536000
+haproxy_hsts_subdomains: false
+haproxy_redirects: {}
+haproxy_http3: false
 # Networks from which the header traceparent is accepted, with its sampling decision. For all other requests, the edge
 # starts a new trace.
 haproxy_traced_networks: []

@@ -21,22 +21,50 @@ argument_specs:
         default: https://acme-v02.api.letsencrypt.org/directory
       haproxy_acme_names:
         description: >-
-          DNS names in this certificate, by default that of C(topology_url) and the C(host) of all routes. Each must
-          lead to the edge from the internet, at port 80.
+          DNS names in this certificate, by default that of C(topology_url), the C(host) of all routes, and those of
+          C(haproxy_redirects). Without C(haproxy_acme_dns), each must lead to the edge from the internet, at port 80.
         type: list
         elements: str
         default: >-
           {{ [topology_url | urlsplit('hostname')] + topology_services | map(attribute='routes') | flatten
-             | selectattr('host', 'defined') | map(attribute='host') | select | list }}
+             | selectattr('host', 'defined') | map(attribute='host') | select | list
+             + (haproxy_redirects | freehold.platform.edge_redirects).targets | list }}
       haproxy_acme_account_secret:
         description: Secret from which the key of the account at the authority is derived.
         type: str
         no_log: true
         default: ""
+      haproxy_acme_dns:
+        description: >-
+          DNS provider of these names, as acme.sh calls it, such as C(hetzner), C(cf) or C(aws). The edge then proves
+          its names with DNS records (DNS-01), and they can be wildcards.
+        type: str
+        default: ""
+      haproxy_acme_dns_settings:
+        description: Environment variables that acme.sh needs for that provider, such as its API token.
+        type: dict
+        no_log: true
+        default: {}
+      haproxy_acme_dns_seconds:
+        description: Time until all name servers of that provider have a new record, in seconds.
+        type: int
+        default: 120
       haproxy_hsts_seconds:
         description: How long browsers remember to open this site only over HTTPS, in seconds.
         type: int
         default: 31536000
+      haproxy_hsts_subdomains:
+        description: Whether browsers also open all names below those of the site only over HTTPS.
+        type: bool
+        default: false
+      haproxy_redirects:
+        description: "Host names whose requests are redirected, each with its target: C({www.example.com: example.com})."
+        type: dict
+        default: {}
+      haproxy_http3:
+        description: Whether the edge also offers HTTP/3, on UDP port 443.
+        type: bool
+        default: false
       haproxy_traced_networks:
         description: >-
           Networks, as ADDRESS/BITS, from which HAProxy accepts the header C(traceparent), with its sampling decision.

@@ -8,5 +8,5 @@
 
 - name: Install HAProxy
   freehold.platform.packages:
-    names: "{{ __haproxy_packages }}"
+    names: "{{ __haproxy_packages + (__haproxy_dns_packages if __haproxy_dns_provider else []) }}"
   register: __haproxy_installed

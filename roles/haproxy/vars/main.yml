@@ -1,5 +1,7 @@
 ---
 __haproxy_packages: [dehydrated, haproxy, socat]
+# bind9-dnsutils has nsupdate.
+__haproxy_dns_packages: [acme.sh, bind9-dnsutils, curl]
 __haproxy_socket: /run/haproxy/admin.sock
 __haproxy_certificate: >-
   {{ '/etc/haproxy/site.pem' if haproxy_certificate else topology_pki_dir ~ '/haproxy.pem' }}
@@ -7,9 +9,14 @@ __haproxy_certificate: >-
 # and its own to all others.
 __haproxy_acme_dir: /var/lib/public-certificate
 __haproxy_acme_served: "{{ __haproxy_acme_dir }}/served"
+__haproxy_for_users: "crt {{ __haproxy_certificate }}{{ ' crt ' ~ __haproxy_acme_served if haproxy_acme | bool else '' }}"
 __haproxy_acme_config: /etc/haproxy/dehydrated
 __haproxy_acme_names: /etc/haproxy/dehydrated-names
 __haproxy_acme_hook: /usr/local/lib/freehold/serve-certificate
+__haproxy_dns_provider: >-
+  {{ haproxy_acme_dns | trim | lower | regex_replace('^dns_', '') if haproxy_acme | bool else '' }}
+__haproxy_dns_program: /usr/local/lib/freehold/request-by-dns
+__haproxy_dns_settings: /etc/haproxy/dns-provider.env
 # An authority asks any edge host. So all of them have the same account, and each can answer for the others.
 __haproxy_acme_account: "{{ haproxy_acme_account_secret | freehold.platform.acme_account }}"
 # Port of the health check for keepalived, on loopback only.
@@ -88,6 +95,7 @@ __haproxy_sampled_of: 100000
 
 __haproxy_files: >-
   {{ __haproxy_problem_files + __haproxy_site_files + (__haproxy_acme_files if haproxy_acme | bool else [])
+     + (__haproxy_dns_files if __haproxy_dns_provider else [])
      + [{'content': '', 'dest': __haproxy_canaries, 'group': 'haproxy', 'mode': '0640'},
         {'src': 'haproxy.cfg.j2', 'dest': '/etc/haproxy/haproxy.cfg', 'group': 'haproxy', 'mode': '0640',
          'validate': 'haproxy -c -f %s'}] }}
@@ -115,7 +123,13 @@ __haproxy_acme_files:
      mode: "0600", secret: true}
   - {src: public-certificate.service.j2, dest: /etc/systemd/system/public-certificate.service}
   - {src: public-certificate.timer.j2, dest: /etc/systemd/system/public-certificate.timer}
+__haproxy_dns_files:
+  - {copy: request-by-dns, dest: "{{ __haproxy_dns_program }}", mode: "0755"}
+  - {src: dns-provider.env.j2, dest: "{{ __haproxy_dns_settings }}", mode: "0600", secret: true}
 
+__haproxy_redirects: "{{ haproxy_redirects | freehold.platform.edge_redirects }}"
+__haproxy_bad_names: >-
+  {{ haproxy_acme_names | reject('match', ('([*][.])?' if __haproxy_dns_provider else '') ~ __haproxy_dns_name) }}
 __haproxy_bad_networks: "{{ haproxy_never_banned | freehold.platform.not_ipv4_networks }}"
 __haproxy_rules:
   - that: __haproxy_all_limits.problems | length == 0
@@ -142,11 +156,21 @@ __haproxy_rules:
     msg: >-
       haproxy_acme and haproxy_certificate are both set. Choose one: haproxy_acme requests a certificate,
       haproxy_certificate is your own.
-  - that: not haproxy_acme | bool or haproxy_acme_names | reject('match', __haproxy_dns_name) | length == 0
+  - that: __haproxy_redirects.problems | length == 0
+    msg: "haproxy_redirects: {{ __haproxy_redirects.problems | join('. ') }}."
+  - that: __haproxy_dns_provider is match('[a-z0-9_]*$') and (haproxy_acme | bool or not haproxy_acme_dns)
+    msg: >-
+      haproxy_acme_dns must be a provider of acme.sh such as hetzner (it is {{ haproxy_acme_dns }}), and haproxy_acme
+      must be true.
+  - that: >-
+      haproxy_acme_dns_settings | map('string') | reject('match', '[A-Za-z_][A-Za-z0-9_]*$') | length == 0
+      and haproxy_acme_dns_settings.values() | map('string') | map('trim') | select('search', '[\t\n\r]') | length == 0
+    msg: haproxy_acme_dns_settings must have names of environment variables, each with one line of text.
+  - that: not haproxy_acme | bool or __haproxy_bad_names | length == 0
     msg: >-
       haproxy_acme: a public authority certifies only names in the public DNS, such as shop.example.com (not
-      {{ haproxy_acme_names | reject('match', __haproxy_dns_name) | join(', ') }}). Set topology_url to
-      https:// and such a name, or correct haproxy_acme_names.
+      {{ __haproxy_bad_names | join(', ') }}). Set topology_url to https:// and such a name, or correct
+      haproxy_acme_names. Names with * need haproxy_acme_dns.
   - that: not haproxy_acme | bool or haproxy_acme_account_secret | length > 0
     msg: >-
       haproxy_acme needs haproxy_acme_account_secret. `make -s secrets` prints a new one for your vault.

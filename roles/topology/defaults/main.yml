@@ -179,6 +179,7 @@ topology_access:
 # More rows, each only if the variable that it names in `with` is set.
 topology_optional_access:
   - {from: [edge], to: edge, ports: [8407], why: bans, with: haproxy_ban_after}
+  - {from: [any], to: edge, ports: [443], protocol: udp, why: HTTP/3, with: haproxy_http3}
 topology_all_access: >-
   {%- set rows = topology_access | list -%}
   {%- for row in topology_optional_access

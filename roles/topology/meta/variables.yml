@@ -460,6 +460,7 @@ argument_specs:
         elements: dict
         default:
           - {from: [edge], to: edge, ports: [8407], why: bans, with: haproxy_ban_after}
+          - {from: [any], to: edge, ports: [443], protocol: udp, why: HTTP/3, with: haproxy_http3}
       topology_all_access:
         description: The rows of both that apply, for roles to read.
         type: list

@@ -7,3 +7,4 @@ topology_addresses: >-
 # Clients on the loopback may send their own trace IDs.
 haproxy_traced_networks: [127.0.0.0/8]
 topology_traces_ratio: 0.5
+haproxy_api_key: it's$HOME%n

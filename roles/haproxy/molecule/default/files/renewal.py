@@ -13,6 +13,7 @@ import subprocess
 import sys
 import time
 import urllib.request
+from pathlib import Path
 
 SECONDS = 120
 ADDRESS, *NAMES = sys.argv[1:]
@@ -57,7 +58,9 @@ connection, old = first()
 ask(connection)
 # The service that requested it may not have ended yet.
 subprocess.run(["systemctl", "start", "public-certificate"], check=True)
-shutil.rmtree("/var/lib/public-certificate/certs")
+for folder in ("certs", "dns"):  # of the two kinds of challenges
+    if (path := Path("/var/lib/public-certificate", folder)).exists():
+        shutil.rmtree(path)
 subprocess.run(["systemctl", "start", "public-certificate"], check=True)
 for name in NAMES:
     _, new = connect(name)

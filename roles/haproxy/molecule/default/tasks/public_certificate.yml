@@ -1,9 +1,14 @@
 ---
-# Pebble plays a public authority on this host, and nothing leaves the lab. Its name server points every name at the
-# other edge host, as if that one had the virtual IP.
-- name: Install the authority
+# Pebble plays a public authority on this host, and nothing leaves the lab. PowerDNS plays a DNS provider. It points
+# every name at the other edge host, as if that one had the virtual IP.
+- name: Keep Debian's own PowerDNS from starting
+  freehold.platform.config_files:
+    files:
+      - {link: /dev/null, dest: /etc/systemd/system/pdns.service}
+
+- name: Install the authority and the name server
   freehold.platform.packages:
-    names: [pebble]
+    names: [pebble, pdns-backend-sqlite3, sqlite3]
 
 - name: Create the certificate of its API
   freehold.platform.certificate:
@@ -16,6 +21,16 @@
         content: "{{ {'pebble': haproxy_pebble} | to_json }}"
       - dest: /usr/local/share/ca-certificates/verify.crt
         content: "{{ lookup('ansible.builtin.file', topology_state_dir ~ '/pki/ca.crt') }}\n"
+      - dest: /run/verify-names/pdns.conf
+        content: |
+          launch=gsqlite3
+          gsqlite3-database=/run/verify-names/zones
+          local-address=127.0.0.1:8053
+          socket-dir=/run/verify-names
+          security-poll-suffix=
+          api=yes
+          api-key={{ haproxy_api_key }}
+          webserver-port=8055
   vars:
     haproxy_pebble:
       listenAddress: 127.0.0.1:14000
@@ -32,9 +47,10 @@
       ansible.builtin.shell: |
         set -o errexit
         update-ca-certificates
-        systemd-run --unit=verify-names --collect pebble-challtestsrv \
-          -defaultIPv4 {{ hostvars.edge2.address }} -defaultIPv6 '' \
-          -dns01 127.0.0.1:8053 -management 127.0.0.1:8055 -http01 '' -https01 '' -tlsalpn01 '' -doh ''
+        sqlite3 /run/verify-names/zones < /usr/share/pdns-backend-sqlite3/schema/schema.sqlite3.sql
+        pdnsutil --config-dir=/run/verify-names create-zone example.com ns.example.com
+        pdnsutil --config-dir=/run/verify-names add-record example.com '*' A {{ hostvars.edge2.address }}
+        systemd-run --unit=verify-names --collect pdns_server --config-dir=/run/verify-names
         systemd-run --unit=verify-authority --collect --setenv=PEBBLE_VA_NOSLEEP=1 pebble -config /run/pebble.json \
           -dnsserver 127.0.0.1:8053
       changed_when: true
@@ -83,6 +99,24 @@
     - name: Check that this changed nothing
       ansible.builtin.assert:
         that: __haproxy_written is not changed
+
+    - name: Let HAProxy have a wildcard certificate
+      ansible.builtin.include_role:
+        name: haproxy
+      vars:
+        haproxy_acme: true
+        haproxy_acme_directory: https://localhost:14000/dir
+        haproxy_acme_names: [example.com, "*.example.com"]
+        haproxy_acme_dns: PDNS
+        haproxy_acme_dns_seconds: 1
+        haproxy_acme_dns_settings:
+          {PDNS_Url: "http://127.0.0.1:8055", PDNS_ServerId: localhost, PDNS_Token: "{{ haproxy_api_key }}"}
+
+    - name: Check that it arrives and is renewed too
+      ansible.builtin.script: files/renewal.py {{ address }} any.example.com example.com
+      args:
+        executable: python3
+      changed_when: true
   always:
     - name: Let HAProxy have no public certificate
       ansible.builtin.include_role:
@@ -102,6 +136,7 @@
 
     - name: Remove its files
       ansible.builtin.shell: |
+        rm --recursive /run/verify-names
         rm --force /run/pebble.json /usr/local/share/ca-certificates/verify.crt {{ topology_pki_dir }}/pebble.*
         update-ca-certificates --fresh
       changed_when: true
