@@ -20,6 +20,7 @@ def dashboard() -> Dashboard:
             Row("Health", [probe(), certificate(), address(), busy(), connections()]),
             Row("Requests", [answers(), failures(), seconds(), bytes_moved()]),
             Row("WAF, limits and cache", [inspected(), limited(), cached()]),
+            Row("Other ports", [published()]),
             Row("Connections to the app hosts", [servers(), sessions(), queued(), repeated(), refused()]),
             Row("Certificates of all hosts", [certificates()]),
         ],
@@ -179,6 +180,17 @@ def cached() -> Panel:
         Query(_rate("http_responses", "cache"), "all"),
         Query(_rate("http_cache_hits", "cache"), "answered by HAProxy"),
         unit=look.REQUESTS,
+    )
+
+
+def published() -> Panel:
+    return look.lines(
+        "Published TCP ports",
+        "Open connections to services of the kind tcp, and to published stores.",
+        Query(
+            f'sum by (proxy) (haproxy_frontend_current_sessions{{{HERE}, proxy=~".+_tcp"}}) or vector(0)', "{{proxy}}"
+        ),
+        unit=look.COUNT,
     )
 
 

@@ -18,7 +18,7 @@ MAX_REPLICAS = 9
 # Keys of `x-freehold` that replace those of the entry, and keys that are combined with what Compose has.
 REPLACING = (
     *("kind", "number", "port", "health", "metrics", "routes", "hosts", "replicas", "scaling", "memory_mb", "cpus"),
-    *("drain_seconds", "egress", "secrets", "pre_deploy_secrets", "aliases", "schedules", "waf", "limits"),
+    *("drain_seconds", "egress", "secrets", "pre_deploy_secrets", "aliases", "schedules", "waf", "limits", "publish"),
 )
 COMBINED = ("name", "skip", "needs", "settings", "writable", *settings.COMMANDS)
 

@@ -15,6 +15,7 @@ from tests.support import images
 from tests.support.needs import converge, eventually, variables_file
 from tests.support.site import Site
 
+PROGRAM = ["python3", "/opt/program.py"]
 SERVICES: list[dict[str, object]] = [
     {
         "name": "echo",
@@ -32,10 +33,17 @@ SERVICES: list[dict[str, object]] = [
             {"path": "/watched/single", "max": 1, "count": "connections", "by": "all"},
         ],
     },
+    {
+        "name": "lines",
+        "kind": "tcp",
+        "command": [*PROGRAM, "lines"],
+        "publish": {"port": 7777, "allow": "0.0.0.0/0", "tls": "terminate", "proxy_protocol": True, "idle_seconds": 5},
+    },
 ]
 BAN_AFTER, BAN_SECONDS, BODY_SECONDS, FAILED_LOGINS, NEW_CONNECTIONS = 30, (5, 120), 3, 5, 40
 # Last numbers of addresses in the lab's network that no tier has.
-PROXY, STRANGERS = 199, iter(range(200, 240))
+PARTNER, PROXY, STRANGERS = 197, 199, iter(range(200, 240))
+STORES = {"postgres": 25432, "postgres_read": 25433, "rabbitmq": 25671}
 SETTINGS = {
     "sample_shop_waf": "block",
     "sample_shop_cache": True,
@@ -50,6 +58,9 @@ SETTINGS = {
     "haproxy_http3": True,
     "haproxy_hsts_subdomains": True,
     "haproxy_redirects": {"WWW.example.com": "example.com", "old.example.org": "https://example.com/old/"},
+    "topology_published": {
+        store: {"port": port, "allow": [f"{{{{ lab_prefix }}}}.{PARTNER}"]} for store, port in STORES.items()
+    },
     "topology_trusted_proxies": [f"{{{{ lab_prefix }}}}.{PROXY}"],
 }
 
@@ -66,7 +77,7 @@ def variables(site: Site, tmp_path_factory: pytest.TempPathFactory) -> Iterator[
     """Switch everything on, and return the variables for that."""
     archive, program = tmp_path_factory.mktemp("edge") / "image.tar", Path(__file__).with_name("program.py")
     digest = images.variant(site.lab.state / "artifacts/orders.tar", archive, "echo", {"opt/program.py": program})
-    common = {"image": f"echo@{digest}", "archive": str(archive), "command": ["python3", "/opt/program.py"]}
+    common = {"image": f"echo@{digest}", "archive": str(archive), "command": PROGRAM}
     common_limits = {"port": 8000, "memory_mb": 64, "drain_seconds": 1}
     entries = [{**common, **common_limits, **service} for service in SERVICES]
     given: dict[str, object] = {"services": "{{ topology_order_services + tested }}", "tested": entries, **SETTINGS}

@@ -2,13 +2,18 @@
 
 The query chooses the status, and headers of the answer: `?status=401&Cache-Control=public`. `size` adds bytes.
 The header X-Status chooses the status for the same address.
+With the argument `lines`, it is a TCP service that puts the client's address and its own ID before each line.
 """
 
 from __future__ import annotations
 
 import json
+import socket
+import sys
 import uuid
+from contextlib import suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from socketserver import StreamRequestHandler
 from urllib.parse import parse_qsl, urlsplit
 
 HEADERS = ("Cache-Control", "Cache-Tag", "Set-Cookie", "Vary")
@@ -42,5 +47,18 @@ class Handler(BaseHTTPRequestHandler):
         """Log nothing: the tests look for texts of requests in the logs."""
 
 
+class Lines(StreamRequestHandler):
+    """Reads version 2 of the PROXY protocol, and then lines."""
+
+    identity = uuid.uuid4().hex
+
+    def handle(self) -> None:
+        """Answer each line."""
+        with suppress(ConnectionError):
+            addresses = self.rfile.read(int.from_bytes(self.rfile.read(16)[14:]))
+            for line in self.rfile:
+                self.wfile.write(f"{socket.inet_ntoa(addresses[:4])} {self.identity} ".encode() + line)
+
+
 if __name__ == "__main__":
-    ThreadingHTTPServer(("", 8000), Handler).serve_forever()
+    ThreadingHTTPServer(("", 8000), Lines if sys.argv[1:] == ["lines"] else Handler).serve_forever()

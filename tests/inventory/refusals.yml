@@ -320,6 +320,15 @@ haproxy:
     says: [haproxy_acme must be true, each with one line of text]
   - vars: {haproxy_redirects: {a b: c, a.example: "http://b.example", b.example: B.example/x}}
     says: [(it has a b), a.example must lead to an address such as, b.example must lead to a name that is not redirected]
+  - change: {kind: tcp, publish: {port: 40000, tls: true, alow: [192.0.2.1]}}
+    says: ["`port` in `publish` of orders-api must be from 1 to 32767", must be pass or terminate, (it has alow),
+           "`allow` in `publish` of orders-api must be a list", "`routes` of orders-api needs HTTP"]
+  - change: {publish: {port: 1}}
+    says: ["`publish` of orders-api needs `kind: tcp`"]
+  - vars: {topology_published: {postgres: {port: 6050, allow: 192.0.2.1}, valkey: {}, rabbitmq: 5}}
+    says: [needs another port than 6050, (it has valkey), topology_published.rabbitmq must be a mapping]
+  - vars: {topology_published: {postgres: {port: 8080, allow: 192.0.2.1}}}
+    says: [choose another port than 8080]
   - vars: {haproxy_check_interval_ms: 10}
     says: [haproxy_check_interval_ms must be at least 100 (it is 10)]
   - vars: {topology_traces_ratio: 2}

@@ -17,6 +17,8 @@ def with_defaults(service: dict[str, Any]) -> dict[str, Any]:
     # Inventories of the first release name their first image by its digest, and rely on no deploy after a change.
     optional["deploy_on_change"] = not re.fullmatch(r"[^:]*@sha256:\w*|", str(service.get("image", "")))
     given = {key: value for key, value in service.items() if value is not None or key not in optional}
+    if given.get("kind") == "tcp":  # its replicas are started, checked and drained in the same way
+        given |= {"kind": "web", "is_tcp": True}
     return with_runner({"kind": "web" if routes else "worker", **optional, **given, "routes": routes})
 
 

@@ -128,6 +128,11 @@ __haproxy_dns_files:
   - {src: dns-provider.env.j2, dest: "{{ __haproxy_dns_settings }}", mode: "0600", secret: true}
 
 __haproxy_redirects: "{{ haproxy_redirects | freehold.platform.edge_redirects }}"
+# Published ports that a program has on loopback.
+__haproxy_used_ports: >-
+  {{ (topology_stores + topology_host_services) | map('dict2items') | flatten
+     | selectattr('key', 'in', ['port', 'health_port', 'metrics_port']) | map(attribute='value') | map('string')
+     | intersect(topology_tcp.entries | map(attribute='port')) | sort }}
 __haproxy_bad_names: >-
   {{ haproxy_acme_names | reject('match', ('([*][.])?' if __haproxy_dns_provider else '') ~ __haproxy_dns_name) }}
 __haproxy_bad_networks: "{{ haproxy_never_banned | freehold.platform.not_ipv4_networks }}"
@@ -156,6 +161,10 @@ __haproxy_rules:
     msg: >-
       haproxy_acme and haproxy_certificate are both set. Choose one: haproxy_acme requests a certificate,
       haproxy_certificate is your own.
+  - that: topology_tcp.problems | length == 0
+    msg: "Published ports: {{ topology_tcp.problems | join('. ') }}."
+  - that: not topology_tcp.entries or __haproxy_used_ports | length == 0
+    msg: "Published ports: choose another port than {{ __haproxy_used_ports | join(', ') }}, which is in use."
   - that: __haproxy_redirects.problems | length == 0
     msg: "haproxy_redirects: {{ __haproxy_redirects.problems | join('. ') }}."
   - that: __haproxy_dns_provider is match('[a-z0-9_]*$') and (haproxy_acme | bool or not haproxy_acme_dns)

@@ -28,6 +28,9 @@ __host_proxy_is_registry: "{{ 'registry' in group_names }}"
 __host_proxy_services: >-
   {{ topology_services | selectattr('hosts', 'in', group_names) | sort(attribute='number') }}
 __host_proxy_web: "{{ __host_proxy_services | selectattr('kind', 'eq', 'web') }}"
+__host_proxy_published: "{{ topology_tcp.entries | selectattr('hosts', 'in', group_names) }}"
+__host_proxy_published_backends: "{{ __host_proxy_published | map(attribute='backend') }}"
+__host_proxy_publishes_postgres: "{{ __host_proxy_published_backends | select('match', 'postgres-') | length > 0 }}"
 __host_proxy_measured: "{{ __host_proxy_services | selectattr('metrics') }}"
 __host_proxy_databases: "{{ groups['postgres'] | default([]) | sort }}"
 # Read replicas never become the primary.
@@ -98,6 +101,8 @@ __host_proxy_files:
     validate: haproxy -c -f %s
 
 __host_proxy_rules:
+  - that: topology_tcp.problems | length == 0
+    msg: "Published ports: {{ topology_tcp.problems | join('. ') }}."
   - that: topology_storage_hosts | length > 0 or __host_proxy_storage_gateways | length == 0
     msg: >-
       services: a service has the egress storage or needs a bucket, but no host stores buckets. Set swift_secret

@@ -86,6 +86,7 @@ topology_ports:
   storage_out: 15490
   registry: 5443
   host_proxy: 8443
+  host_proxy_tcp: 8444
   postgres_read_write: 15432
   postgres_read_only: 15433
   identity: 15480
@@ -180,8 +181,13 @@ topology_access:
 topology_optional_access:
   - {from: [edge], to: edge, ports: [8407], why: bans, with: haproxy_ban_after}
   - {from: [any], to: edge, ports: [443], protocol: udp, why: HTTP/3, with: haproxy_http3}
+# Stores that outside clients reach through the edge (docs/how-to/tcp.md).
+topology_published: {}
+topology_tcp: >-
+  {{ services | freehold.platform.with_compose(topology_compose_services, topology_application)
+     | freehold.platform.edge_tcp(topology_published, topology_access, topology_ports) }}
 topology_all_access: >-
-  {%- set rows = topology_access | list -%}
+  {%- set rows = topology_access + topology_tcp.access -%}
   {%- for row in topology_optional_access
         if lookup('ansible.builtin.vars', row.with, default='') | string | lower
         not in ['', '0', 'false', 'no', 'off', 'none', '[]', '{}'] -%}

@@ -168,6 +168,7 @@ argument_specs:
           storage_out: 15490
           registry: 5443
           host_proxy: 8443
+          host_proxy_tcp: 8444
           postgres_read_write: 15432
           postgres_read_only: 15433
           identity: 15480
@@ -461,12 +462,24 @@ argument_specs:
         default:
           - {from: [edge], to: edge, ports: [8407], why: bans, with: haproxy_ban_after}
           - {from: [any], to: edge, ports: [443], protocol: udp, why: HTTP/3, with: haproxy_http3}
+      topology_published:
+        description: >-
+          Stores that outside clients reach through the edge: C(postgres), C(postgres_read) and C(rabbitmq), each with
+          C(port) and C(allow) (docs/how-to/tcp.md).
+        type: dict
+        default: {}
+      topology_tcp:
+        description: The published stores and the services of the kind C(tcp), for roles to read.
+        type: dict
+        default: >-
+          {{ services | freehold.platform.with_compose(topology_compose_services, topology_application)
+             | freehold.platform.edge_tcp(topology_published, topology_access, topology_ports) }}
       topology_all_access:
-        description: The rows of both that apply, for roles to read.
+        description: All rows of the access matrix that apply, for roles to read.
         type: list
         elements: dict
         default: >-
-          {%- set rows = topology_access | list -%}
+          {%- set rows = topology_access + topology_tcp.access -%}
           {%- for row in topology_optional_access
                 if lookup('ansible.builtin.vars', row.with, default='') | string | lower
                 not in ['', '0', 'false', 'no', 'off', 'none', '[]', '{}'] -%}
@@ -955,13 +968,17 @@ argument_specs:
             default: ''
           kind:
             description: >-
-              C(web) answers requests, C(worker) does not, and C(task) runs a new container for each event. The default
-              is C(web) if it has C(routes).
+              C(web) answers requests, C(worker) does not, C(task) runs a new container for each event, and C(tcp)
+              takes connections at a port of the edge. The default is C(web) if it has C(routes).
             type: str
             choices:
               - web
               - worker
               - task
+              - tcp
+          publish:
+            description: Port at the edge for the kind C(tcp), and who may connect to it (docs/how-to/tcp.md).
+            type: raw
           task:
             description: What starts a task, and the limits of its runs (docs/how-to/tasks.md).
             type: raw

@@ -20,7 +20,7 @@ groups:
         expr: >-
           label_replace(count by (server) (
           label_replace(haproxy_server_status{job="haproxy", state="DOWN", server!~".+-unasked|local"} == 1,
-          "service", "$1", "proxy", "(.+)_[0-9]+_[0-9]+(_retry_posts)?")
+          "service", "$1", "proxy", "(.+)_([0-9]+_[0-9]+(_retry_posts)?|tcp)")
           unless on (service, server) label_replace(freehold_replicas_wanted == 0, "server", "$1", "instance", "(.+)")),
           "instance", "$1", "server", "(.+)")
         # HAProxy notices a dead host earlier than Prometheus, but HostDown must fire first to silence this alert. That
