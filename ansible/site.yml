@@ -316,10 +316,10 @@
   any_errors_fatal: true
   gather_facts: false
   pre_tasks:
-    - name: Run the WAF and the cache while a service uses them
+    - name: Run the optional parts that the inventory uses, or has used
       ansible.builtin.include_role:
         name: "{{ __site_part }}"
-      loop: [waf, edge_cache]
+      loop: [waf, edge_cache, edge_dns]
       loop_control:
         loop_var: __site_part
       when: __site_uses[__site_part] or __site_part in ansible_facts['ansible_local'] | default({})
@@ -327,6 +327,7 @@
         __site_uses:
           waf: "{{ topology_services | freehold.platform.wafs | length > 0 }}"
           edge_cache: "{{ topology_services | freehold.platform.uses_cache(topology_cached_buckets) }}"
+          edge_dns: "{{ topology_dns_zone | length > 0 }}"
   roles:
     - role: haproxy
     - role: keepalived

@@ -140,7 +140,7 @@
     __update_units:
       - [keepalived.service, freehold-autoscaler.service, freehold-replicas.service]
       - [haproxy.service, haproxy-answers.service, "svc-*@*.service", keycloak.service, grafana.service,
-         oauth2-proxy.service, openbao.service]
+         oauth2-proxy.service, openbao.service, edge-dns.service]
       - [patroni.service, rabbitmq-server.service, freehold-valkey.target, "valkey-server@*.service",
          "valkey-own@*.service", docker-registry.service]
       - [waf.service, edge-cache.service, pgbouncer.service, etcd.service, epmd.socket, epmd.service, swift.service,

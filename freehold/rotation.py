@@ -84,6 +84,7 @@ WAYS = {
 }
 KEPT = {
     "alertmanager_smtp_password": "your mail provider issues it",
+    "edge_dns_secret": "your registrar has its public key",
     "grafana_admin_password": "change it in Grafana",
     "grafana_secret_key": "Grafana's database is encrypted with it",
     "keepalived_claim_token": "your provider issues it",

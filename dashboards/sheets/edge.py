@@ -20,7 +20,7 @@ def dashboard() -> Dashboard:
             Row("Health", [probe(), certificate(), address(), busy(), connections()]),
             Row("Requests", [answers(), failures(), seconds(), bytes_moved()]),
             Row("WAF, limits and cache", [inspected(), limited(), cached()]),
-            Row("Other ports", [published()]),
+            Row("Other ports", [published(), name_servers()]),
             Row("Connections to the app hosts", [servers(), sessions(), queued(), repeated(), refused()]),
             Row("Certificates of all hosts", [certificates()]),
         ],
@@ -190,6 +190,15 @@ def published() -> Panel:
         Query(
             f'sum by (proxy) (haproxy_frontend_current_sessions{{{HERE}, proxy=~".+_tcp"}}) or vector(0)', "{{proxy}}"
         ),
+        unit=look.COUNT,
+    )
+
+
+def name_servers() -> Panel:
+    return look.lines(
+        "Name servers that answer",
+        "Edge hosts on which PowerDNS answers. None, if topology_dns_zone is not set.",
+        Query(f'sum(haproxy_server_status{{{HERE}, proxy="dns", state="UP"}}) or vector(0)', "hosts"),
         unit=look.COUNT,
     )
 

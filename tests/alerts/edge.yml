@@ -530,3 +530,32 @@ tests:
       - eval_time: 6m
         alertname: CacheDown
         exp_alerts: []
+  - name: "DnsDown: PowerDNS does not answer"
+    interval: 15s
+    input_series:
+      - series: 'haproxy_server_status{instance="edge1", job="haproxy", proxy="dns", server="local", state="UP"}'
+        values: '0x100'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: DnsDown
+        exp_alerts:
+          - exp_labels:
+              instance: "edge1"
+              job: "haproxy"
+              proxy: "dns"
+              server: "local"
+              severity: "warning"
+              state: "UP"
+            exp_annotations:
+              dashboard: "/d/freehold-edge?var-host=edge1"
+              runbook: "docs/runbooks/DnsDown.md"
+              summary: "The name server on edge1 does not answer (0 servers are up), so some users wait for another one."
+  - name: "DnsDown: during a restart"
+    interval: 15s
+    input_series:
+      - series: 'haproxy_server_status{instance="edge1", job="haproxy", proxy="dns", server="local", state="UP"}'
+        values: '0x4 1x100'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: DnsDown
+        exp_alerts: []

@@ -44,6 +44,7 @@ BAN_AFTER, BAN_SECONDS, BODY_SECONDS, FAILED_LOGINS, NEW_CONNECTIONS = 30, (5, 1
 # Last numbers of addresses in the lab's network that no tier has.
 PARTNER, PROXY, STRANGERS = 197, 199, iter(range(200, 240))
 STORES = {"postgres": 25432, "postgres_read": 25433, "rabbitmq": 25671}
+ZONE = "shop.example"
 SETTINGS = {
     "sample_shop_waf": "block",
     "sample_shop_cache": True,
@@ -61,6 +62,9 @@ SETTINGS = {
     "topology_published": {
         store: {"port": port, "allow": [f"{{{{ lab_prefix }}}}.{PARTNER}"]} for store, port in STORES.items()
     },
+    "topology_dns_zone": ZONE,
+    "topology_dns_seconds": 2,
+    "edge_dns_records": ["@ MX 10 mail.example.org."],
     "topology_trusted_proxies": [f"{{{{ lab_prefix }}}}.{PROXY}"],
 }
 

@@ -492,3 +492,8 @@ edge_cache:
   - vars: {topology_cached_buckets: {backups: 5m}, edge_cache_size_mb: 1}
     says: [must name public buckets (it has backups), must give each bucket a number of seconds,
            edge_cache_size_mb must be at least 64 (it is 1)]
+edge_dns:
+  - vars: {topology_dns_zone: a b, topology_dns_seconds: 0, edge_dns_secret: ""}
+    says: [topology_dns_zone must be a domain, topology_dns_seconds must be from 1 to 300, needs edge_dns_secret]
+  - vars: {edge_dns_addresses: {edge1: example.com}, edge_dns_weights: {data1: 0.5}}
+    says: [must name edge hosts (they have data1), must have IPv4 addresses, must have numbers from 0 to 1000]

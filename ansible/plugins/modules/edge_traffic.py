@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import time
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -24,6 +25,7 @@ description:
     next response, and waits until the older ones have ended. Then new connections wait for a moment, while the last
     requests end and keepalived hands the address over. Their clients repeat the first packet, and reach the next host.
   - Without a virtual IP, C(drained) refuses new connections instead, so that clients try the next DNS record.
+  - With C(dns_seconds), it first leaves the answers of the name servers, and waits until clients have forgotten it.
   - C(serving) undoes that, except that it starts no unit.
   - C(spared) waits until each backend in which C(host) is up has another host that is up, and fails otherwise.
 options:
@@ -31,6 +33,7 @@ options:
   socket: {description: Runtime socket of HAProxy., type: path, required: true}
   ports: {description: Ports for users., type: list, elements: int}
   vip: {description: "The virtual IP, if there is one.", type: str}
+  dns_seconds: {description: "TTL of the answers of the edge's name servers, if it has some.", type: int, default: 0}
   host: {description: The host to be spared., type: str}
 """
 
@@ -39,11 +42,16 @@ IDLE_SECONDS = 65
 # A client repeats its first packet after one, three and seven seconds.
 LAST_REQUESTS_SECONDS = 1.5
 SPARE_SECONDS = 60
+# Until all name servers have checked this host again.
+DNS_CHECK_SECONDS = 3
 
 
 def drain(parameters: dict[str, Any]) -> None:
     """Let users' connections end, and give the virtual IP up."""
     ports, vip = parameters["ports"], parameters["vip"]
+    if parameters["dns_seconds"]:
+        tell(parameters["socket"], "add map virt@dns leaving 1")
+        time.sleep(DNS_CHECK_SECONDS + parameters["dns_seconds"])
     tell(parameters["socket"], "add map virt@edge leaving 1")
     older = clients(ports)
     wait_for(lambda: not older & clients(ports), IDLE_SECONDS, pause=0.5)
@@ -52,7 +60,10 @@ def drain(parameters: dict[str, Any]) -> None:
             # Only a process that stops tells clients of HTTP/2 to close their connections.
             run("systemctl", "reload", "haproxy")
             wait_for(lambda: not clients(ports), LAST_REQUESTS_SECONDS, pause=0.02)
-        run("systemctl", "stop", "keepalived" if vip else "haproxy")
+        if vip:
+            run("systemctl", "stop", "keepalived")
+        if parameters["dns_seconds"] or not vip:
+            run("systemctl", "stop", "haproxy")
 
 
 def needed_by(path: str, host: str) -> list[str]:
@@ -72,6 +83,7 @@ def main() -> None:
             "socket": {"type": "path", "required": True},
             "ports": {"type": "list", "elements": "int"},
             "vip": {"type": "str", "default": ""},
+            "dns_seconds": {"type": "int", "default": 0},
             "host": {"type": "str"},
         },
         required_if=[("state", "drained", ["ports"]), ("state", "spared", ["host"])],
@@ -83,6 +95,8 @@ def main() -> None:
         elif state == "serving":
             allow_new_connections()
             tell(path, "clear map virt@edge")
+            if module.params["dns_seconds"]:
+                tell(path, "clear map virt@dns")
         elif not wait_for(lambda: not needed_by(path, host), SPARE_SECONDS, pause=1):
             module.fail_json(
                 msg=f"{host} is not stopped, because no other host answers for {', '.join(needed_by(path, host))}. "

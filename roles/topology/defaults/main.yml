@@ -21,6 +21,9 @@ topology_autoscaler_name: "autoscaler.{{ topology_domain }}"
 topology_exporter_web_file: /etc/prometheus/exporter-web.yml
 # Without one, users reach the edge hosts by DNS records.
 topology_vip: ""
+# A zone for which the edge hosts are the name servers, and how long clients may remember an edge host's address.
+topology_dns_zone: ""
+topology_dns_seconds: 10
 # On AWS, the tag `Name` of the Elastic IP that users connect to. It points to the edge host that has topology_vip.
 topology_elastic_ip: "freehold-{{ inventory_dir | basename }}-edge"
 # Address that users open, and issuer of the access tokens that services accept.
@@ -181,6 +184,8 @@ topology_access:
 topology_optional_access:
   - {from: [edge], to: edge, ports: [8407], why: bans, with: haproxy_ban_after}
   - {from: [any], to: edge, ports: [443], protocol: udp, why: HTTP/3, with: haproxy_http3}
+  - {from: [any], to: edge, ports: [53], why: name server, with: topology_dns_zone}
+  - {from: [any], to: edge, ports: [53], protocol: udp, why: name server, with: topology_dns_zone}
 # Stores that outside clients reach through the edge (docs/how-to/tcp.md).
 topology_published: {}
 topology_tcp: >-

@@ -47,6 +47,16 @@ argument_specs:
           (C(keepalived_claim)). Leave it empty if users reach the edge hosts by DNS, and set C(topology_url).
         type: str
         default: ''
+      topology_dns_zone:
+        description: >-
+          Domain for which the edge hosts are the name servers. They answer with the healthy ones among them
+          (docs/how-to/dns.md).
+        type: str
+        default: ''
+      topology_dns_seconds:
+        description: How long clients may remember these answers (TTL), in seconds.
+        type: int
+        default: 10
       topology_elastic_ip:
         description: >-
           On AWS, the name of the Elastic IP that users connect to. It points to the edge host that has C(topology_vip).
@@ -462,6 +472,8 @@ argument_specs:
         default:
           - {from: [edge], to: edge, ports: [8407], why: bans, with: haproxy_ban_after}
           - {from: [any], to: edge, ports: [443], protocol: udp, why: HTTP/3, with: haproxy_http3}
+          - {from: [any], to: edge, ports: [53], why: name server, with: topology_dns_zone}
+          - {from: [any], to: edge, ports: [53], protocol: udp, why: name server, with: topology_dns_zone}
       topology_published:
         description: >-
           Stores that outside clients reach through the edge: C(postgres), C(postgres_read) and C(rabbitmq), each with

@@ -63,6 +63,16 @@ groups:
             its requests.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge?var-host={{ $labels.instance }}"
           runbook: docs/runbooks/CacheDown.md
+      - alert: DnsDown
+        expr: haproxy_server_status{job="haproxy", proxy="dns", server="local", state="UP"} == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The name server on {{ $labels.instance }} does not answer ({{ $value }} servers are up), so some users wait
+            for another one.
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge?var-host={{ $labels.instance }}"
+          runbook: docs/runbooks/DnsDown.md
       - alert: LimitsRefuseMany
         expr: >-
           sum(rate(haproxy_backend_http_responses_total{job="haproxy", proxy=~"limited|banned"}[5m])) > 0.1
