@@ -172,7 +172,7 @@ def test_ranges(low: int, high: int) -> None:
 def test_a_document_can_be_saved_in_any_usual_way(tmp_path: Path, encoding: str, write: Any) -> None:  # noqa: ANN401
     (tmp_path / "api").write_text(write(document(CODE)), encoding, newline="\r\n")
     (waf,) = wafs([{"name": "a", "routes": [{}], "waf": {"mode": " Block", "openapi": "api"}}])
-    found = with_shapes(waf, [str(tmp_path)])
+    found = with_shapes(waf, str(tmp_path))
     assert (found["mode"], found["problems"], found["shapes"]) == ("block", [], shapes(document(CODE)))
 
 

@@ -20,6 +20,7 @@ from ansible_collections.freehold.platform.plugins.filter.schema_patterns import
     resolved,
 )
 
+ROLES = Path(__file__).resolve().parents[3] / "roles"
 MAX_BYTES, MAX_OPERATIONS = 5 * 2**20, 1000
 # PCRE2 refuses an expression whose code has more than 64 kB, and repeats the code of a counted group.
 MAX_CODE = 30000
@@ -166,11 +167,11 @@ def _read(file: Path) -> tuple[list[dict[str, Any]], str]:
     return shapes(document), ""
 
 
-def with_shapes(waf: Mapping[str, Any], folders: list[str]) -> dict[str, Any]:
-    """Return the WAF of a service with the `shapes` of its document, which is in one of these folders."""
+def with_shapes(waf: Mapping[str, Any], inventory: str) -> dict[str, Any]:
+    """Return the WAF of a service with the `shapes` of its document, which is in the inventory or in a role."""
     found, problem = list[dict[str, Any]](), ""
     if waf["openapi"]:
-        file = next(filter(Path.is_file, (Path(folder, waf["openapi"]) for folder in folders)), None)
+        file = next(filter(Path.is_file, (Path(folder, waf["openapi"]) for folder in (inventory, ROLES))), None)
         found, problem = _read(file) if file else ([], "must be a file, with a full path or in the inventory's folder")
     problems = [f"`waf.openapi` of {waf['service']} {problem} (it is {waf['openapi']})"] if problem else []
     return {**waf, "shapes": found, "problems": waf["problems"] + problems}

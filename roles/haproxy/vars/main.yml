@@ -58,7 +58,7 @@ __haproxy_limits: "{{ __haproxy_all_limits.limits }}"
 __haproxy_caches: "{{ topology_services | freehold.platform.uses_cache(topology_cached_buckets) }}"
 __haproxy_wafs: >-
   {{ topology_services | freehold.platform.wafs | rejectattr('problems')
-     | map('freehold.platform.with_shapes', [inventory_dir, role_path | dirname]) }}
+     | map('freehold.platform.with_shapes', inventory_dir) }}
 # Longer than all attempts of any request together, so that the timeouts of its route apply.
 __haproxy_inner_timeout_ms: >-
   {{ __haproxy_backends | freehold.platform.longest_request_ms(__haproxy_stream_timeout_ms) + 10000 }}

@@ -41,7 +41,7 @@ __waf_files:
 __waf_check: /usr/local/lib/freehold/check-waf
 
 __waf_problems: >-
-  {{ __waf_services | map('freehold.platform.with_shapes', [inventory_dir, role_path | dirname])
+  {{ __waf_services | map('freehold.platform.with_shapes', inventory_dir)
      | map(attribute='problems') | flatten }}
 __waf_rules:
   - that: __waf_problems | length == 0
