@@ -319,7 +319,7 @@
     - name: Run the optional parts that the inventory uses, or has used
       ansible.builtin.include_role:
         name: "{{ __site_part }}"
-      loop: [waf, edge_cache, edge_dns]
+      loop: [waf, edge_cache, edge_dns, edge_bgp]
       loop_control:
         loop_var: __site_part
       when: __site_uses[__site_part] or __site_part in ansible_facts['ansible_local'] | default({})
@@ -328,6 +328,7 @@
           waf: "{{ topology_services | freehold.platform.wafs | length > 0 }}"
           edge_cache: "{{ topology_services | freehold.platform.uses_cache(topology_cached_buckets) }}"
           edge_dns: "{{ topology_dns_zone | length > 0 }}"
+          edge_bgp: "{{ topology_bgp_address | length > 0 }}"
   roles:
     - role: haproxy
     - role: keepalived

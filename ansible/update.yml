@@ -138,7 +138,7 @@
   vars:
     # The platform's units, in the order in which they stop.
     __update_units:
-      - [keepalived.service, freehold-autoscaler.service, freehold-replicas.service]
+      - [keepalived.service, edge-bgp.service, freehold-autoscaler.service, freehold-replicas.service]
       - [haproxy.service, haproxy-answers.service, "svc-*@*.service", keycloak.service, grafana.service,
          oauth2-proxy.service, openbao.service, edge-dns.service]
       - [patroni.service, rabbitmq-server.service, freehold-valkey.target, "valkey-server@*.service",

@@ -18,7 +18,7 @@
       {%- set _ = roles.extend(play.roles | default([]) | map(attribute='role')) -%}
       {%- endfor -%}
       {{ roles | unique + (['openbao'] if 'identity' in group_names else [])
-         + (['waf', 'edge_cache', 'edge_dns'] if 'edge' in group_names else []) }}
+         + (['waf', 'edge_cache', 'edge_dns', 'edge_bgp'] if 'edge' in group_names else []) }}
     __validate_providers: "{{ ['fleet'] if fleet_provider is defined else [] }}"
   tasks:
     - name: Check the variables that all roles share

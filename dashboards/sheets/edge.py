@@ -20,7 +20,7 @@ def dashboard() -> Dashboard:
             Row("Health", [probe(), certificate(), address(), busy(), connections()]),
             Row("Requests", [answers(), failures(), seconds(), bytes_moved()]),
             Row("WAF, limits and cache", [inspected(), limited(), cached()]),
-            Row("Other ports", [published(), name_servers()]),
+            Row("TCP, DNS and BGP", [published(), name_servers(), routers()]),
             Row("Connections to the app hosts", [servers(), sessions(), queued(), repeated(), refused()]),
             Row("Certificates of all hosts", [certificates()]),
         ],
@@ -199,6 +199,15 @@ def name_servers() -> Panel:
         "Name servers that answer",
         "Edge hosts on which PowerDNS answers. None, if topology_dns_zone is not set.",
         Query(f'sum(haproxy_server_status{{{HERE}, proxy="dns", state="UP"}}) or vector(0)', "hosts"),
+        unit=look.COUNT,
+    )
+
+
+def routers() -> Panel:
+    return look.lines(
+        "BGP sessions",
+        "Sessions of the edge hosts with their routers. None, if topology_bgp_address is not set.",
+        Query('sum(freehold_bgp_session_up{zone=~"$zone", instance=~"$host"}) or vector(0)', "sessions"),
         unit=look.COUNT,
     )
 

@@ -559,3 +559,29 @@ tests:
       - eval_time: 3m
         alertname: DnsDown
         exp_alerts: []
+  - name: "BgpSessionDown: a router does not answer"
+    interval: 15s
+    input_series:
+      - series: 'freehold_bgp_session_up{instance="edge1", router="192.0.2.1"}'
+        values: '0x100'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: BgpSessionDown
+        exp_alerts:
+          - exp_labels:
+              instance: "edge1"
+              router: "192.0.2.1"
+              severity: "warning"
+            exp_annotations:
+              dashboard: "/d/freehold-edge?var-host=edge1"
+              runbook: "docs/runbooks/BgpSessionDown.md"
+              summary: "edge1 has 0 BGP sessions with 192.0.2.1, so it gets no users from there."
+  - name: "BgpSessionDown: during a restart"
+    interval: 15s
+    input_series:
+      - series: 'freehold_bgp_session_up{instance="edge1", router="192.0.2.1"}'
+        values: '0x4 1x100'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: BgpSessionDown
+        exp_alerts: []

@@ -19,8 +19,16 @@ PROGRAM = ["python3", "/opt/program.py"]
 SERVICES: list[dict[str, object]] = [
     {
         "name": "echo",
-        "routes": [{"path": "/echo/"}, {"path": "/echo/public/", "cache": "everybody"}],
-        "waf": {"mode": "block", "ignore": ["json.files.*.code", "post[body]", "header.X-Filter", "cookie.draft"]},
+        "routes": [{"path": "/echo/"}, {"path": "/echo/public/", "cache": "everybody"}, {"host": "filtered.example"}],
+        "waf": {
+            "mode": "block",
+            "openapi": "sample_shop/openapi.json",
+            "ignore": ["json.files.*.code", "post[body]", "header.X-Filter", "cookie.draft"],
+        },
+    },
+    {
+        "name": "bare",
+        "routes": [{"host": "bare.example"}],
     },
     {
         "name": "watched",
@@ -42,9 +50,11 @@ SERVICES: list[dict[str, object]] = [
 ]
 BAN_AFTER, BAN_SECONDS, BODY_SECONDS, FAILED_LOGINS, NEW_CONNECTIONS = 30, (5, 120), 3, 5, 40
 # Last numbers of addresses in the lab's network that no tier has.
-PARTNER, PROXY, STRANGERS = 197, 199, iter(range(200, 240))
+PARTNER, ROUTER, PROXY, STRANGERS = 197, 198, 199, iter(range(200, 240))
 STORES = {"postgres": 25432, "postgres_read": 25433, "rabbitmq": 25671}
 ZONE = "shop.example"
+# Only the router's network namespace sends packets to it.
+ANNOUNCED = "192.0.2.80"
 SETTINGS = {
     "sample_shop_waf": "block",
     "sample_shop_cache": True,
@@ -65,6 +75,9 @@ SETTINGS = {
     "topology_dns_zone": ZONE,
     "topology_dns_seconds": 2,
     "edge_dns_records": ["@ MX 10 mail.example.org."],
+    "topology_bgp_address": ANNOUNCED,
+    "edge_bgp_as": 65001,
+    "edge_bgp_peers": [{"address": f"{{{{ lab_prefix }}}}.{ROUTER}", "as": 65000}],
     "topology_trusted_proxies": [f"{{{{ lab_prefix }}}}.{PROXY}"],
 }
 

@@ -497,3 +497,8 @@ edge_dns:
     says: [topology_dns_zone must be a domain, topology_dns_seconds must be from 1 to 300, needs edge_dns_secret]
   - vars: {edge_dns_addresses: {edge1: example.com}, edge_dns_weights: {data1: 0.5}}
     says: [must name edge hosts (they have data1), must have IPv4 addresses, must have numbers from 0 to 1000]
+edge_bgp:
+  - vars: {topology_bgp_address: "{{ topology_vip }}"}
+    says: [must be neither topology_vip nor that of a host, needs a router, must be from 1 to 4294967295]
+  - vars: {topology_bgp_address: 192.0.2.0/24, edge_bgp_as: 1, edge_bgp_peers: [{address: a, as: 2, password: 'a"'}]}
+    says: ["(not 192.0.2.0/24, a)", no double quotes]

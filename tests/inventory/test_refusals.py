@@ -18,7 +18,7 @@ NAMES = [f"{role} {number}" for role, cases in CASES.items() for number in range
 # Where a role's rules look at their own host, it is one that has the role.
 HOSTS = {
     "app1": ["host_proxy", "podman", "service"],
-    "edge1": ["haproxy", "keepalived", "waf", "edge_cache", "edge_dns"],
+    "edge1": ["haproxy", "keepalived", "waf", "edge_cache", "edge_dns", "edge_bgp"],
     "ops1": [
         "registry",
         "prometheus",

@@ -24,7 +24,8 @@ description:
   - A connection breaks when the virtual IP moves. So C(drained) first makes HAProxy close each connection after its
     next response, and waits until the older ones have ended. Then new connections wait for a moment, while the last
     requests end and keepalived hands the address over. Their clients repeat the first packet, and reach the next host.
-  - Without a virtual IP, C(drained) refuses new connections instead, so that clients try the next DNS record.
+  - An address that is announced with BGP is withdrawn at the same moment.
+  - With neither, C(drained) refuses new connections instead, so that clients try the next DNS record.
   - With C(dns_seconds), it first leaves the answers of the name servers, and waits until clients have forgotten it.
   - C(serving) undoes that, except that it starts no unit.
   - C(spared) waits until each backend in which C(host) is up has another host that is up, and fails otherwise.
@@ -34,6 +35,7 @@ options:
   ports: {description: Ports for users., type: list, elements: int}
   vip: {description: "The virtual IP, if there is one.", type: str}
   dns_seconds: {description: "TTL of the answers of the edge's name servers, if it has some.", type: int, default: 0}
+  bgp: {description: Whether the host announces an address., type: bool, default: false}
   host: {description: The host to be spared., type: str}
 """
 
@@ -44,6 +46,8 @@ LAST_REQUESTS_SECONDS = 1.5
 SPARE_SECONDS = 60
 # Until all name servers have checked this host again.
 DNS_CHECK_SECONDS = 3
+# Until the routers send new connections to another host.
+ROUTER_SECONDS = 2
 
 
 def drain(parameters: dict[str, Any]) -> None:
@@ -55,13 +59,15 @@ def drain(parameters: dict[str, Any]) -> None:
     tell(parameters["socket"], "add map virt@edge leaving 1")
     older = clients(ports)
     wait_for(lambda: not older & clients(ports), IDLE_SECONDS, pause=0.5)
-    with no_new_connections(ports, "drop" if vip else "reject with tcp reset"):
+    with no_new_connections(ports, "drop" if vip or parameters["bgp"] else "reject with tcp reset"):
         if not wait_for(lambda: not clients(ports), 0.3, pause=0.02):
             # Only a process that stops tells clients of HTTP/2 to close their connections.
             run("systemctl", "reload", "haproxy")
             wait_for(lambda: not clients(ports), LAST_REQUESTS_SECONDS, pause=0.02)
-        if vip:
-            run("systemctl", "stop", "keepalived")
+        if units := ["keepalived"] * bool(vip) + ["edge-bgp"] * parameters["bgp"]:
+            run("systemctl", "stop", *units)
+        if parameters["bgp"]:
+            time.sleep(ROUTER_SECONDS)
         if parameters["dns_seconds"] or not vip:
             run("systemctl", "stop", "haproxy")
 
@@ -84,6 +90,7 @@ def main() -> None:
             "ports": {"type": "list", "elements": "int"},
             "vip": {"type": "str", "default": ""},
             "dns_seconds": {"type": "int", "default": 0},
+            "bgp": {"type": "bool", "default": False},
             "host": {"type": "str"},
         },
         required_if=[("state", "drained", ["ports"]), ("state", "spared", ["host"])],

@@ -5,7 +5,7 @@
     name: haproxy
     group: haproxy
     names: ["edge.{{ topology_domain }}", "api.{{ topology_domain }}"]
-    addresses: "{{ [topology_vip] | select }}"
+    addresses: "{{ [topology_vip, topology_bgp_address] | select }}"
     reload: [systemctl, try-reload-or-restart, haproxy]
   notify: Reload HAProxy
   tags: [certificates]

@@ -6,6 +6,7 @@
     dns_seconds: "{{ topology_dns_seconds if topology_dns_zone else 0 }}"
     ports: "{{ [topology_ports.https, topology_ports.http] }}"
     vip: "{{ topology_vip }}"
+    bgp: "{{ topology_bgp_address | length > 0 }}"
 
 # The hosts are asked, because on AWS no connection can reach the virtual IP itself.
 - name: Check that another edge host took the virtual IP

@@ -24,6 +24,8 @@ topology_vip: ""
 # A zone for which the edge hosts are the name servers, and how long clients may remember an edge host's address.
 topology_dns_zone: ""
 topology_dns_seconds: 10
+# An address that all edge hosts announce to routers.
+topology_bgp_address: ""
 # On AWS, the tag `Name` of the Elastic IP that users connect to. It points to the edge host that has topology_vip.
 topology_elastic_ip: "freehold-{{ inventory_dir | basename }}-edge"
 # Address that users open, and issuer of the access tokens that services accept.
@@ -186,6 +188,7 @@ topology_optional_access:
   - {from: [any], to: edge, ports: [443], protocol: udp, why: HTTP/3, with: haproxy_http3}
   - {from: [any], to: edge, ports: [53], why: name server, with: topology_dns_zone}
   - {from: [any], to: edge, ports: [53], protocol: udp, why: name server, with: topology_dns_zone}
+  - {from: [any], to: edge, ports: [3784, 4784], protocol: udp, why: BFD, with: topology_bgp_address}
 # Stores that outside clients reach through the edge (docs/how-to/tcp.md).
 topology_published: {}
 topology_tcp: >-

@@ -57,6 +57,10 @@ argument_specs:
         description: How long clients may remember these answers (TTL), in seconds.
         type: int
         default: 10
+      topology_bgp_address:
+        description: Address of the site that all edge hosts announce to routers with BGP (docs/how-to/bgp.md).
+        type: str
+        default: ''
       topology_elastic_ip:
         description: >-
           On AWS, the name of the Elastic IP that users connect to. It points to the edge host that has C(topology_vip).
@@ -474,6 +478,7 @@ argument_specs:
           - {from: [any], to: edge, ports: [443], protocol: udp, why: HTTP/3, with: haproxy_http3}
           - {from: [any], to: edge, ports: [53], why: name server, with: topology_dns_zone}
           - {from: [any], to: edge, ports: [53], protocol: udp, why: name server, with: topology_dns_zone}
+          - {from: [any], to: edge, ports: [3784, 4784], protocol: udp, why: BFD, with: topology_bgp_address}
       topology_published:
         description: >-
           Stores that outside clients reach through the edge: C(postgres), C(postgres_read) and C(rabbitmq), each with

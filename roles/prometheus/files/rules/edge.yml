@@ -73,6 +73,16 @@ groups:
             for another one.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge?var-host={{ $labels.instance }}"
           runbook: docs/runbooks/DnsDown.md
+      - alert: BgpSessionDown
+        expr: freehold_bgp_session_up == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.instance }} has {{ $value }} BGP sessions with {{ $labels.router }}, so it gets no users from
+            there.
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge?var-host={{ $labels.instance }}"
+          runbook: docs/runbooks/BgpSessionDown.md
       - alert: LimitsRefuseMany
         expr: >-
           sum(rate(haproxy_backend_http_responses_total{job="haproxy", proxy=~"limited|banned"}[5m])) > 0.1
