@@ -22,6 +22,7 @@ ORDERS = 200
 # More than two app hosts take at once wait at the edge, and on a slow machine longer than it lets them: it answers 503.
 AT_ONCE = 16
 SETTLE_SECONDS = 60
+MOST_PAGES = 20
 
 
 @pytest.fixture
@@ -67,6 +68,18 @@ def wait_for_state(client: httpx.Client, order: str) -> dict[str, object]:
             return found
         assert time.monotonic() < until, f"still not decided: {found}"
         time.sleep(0.2)
+
+
+def listed(client: httpx.Client, oldest: str) -> Iterator[str]:
+    """Yield the customer's orders until a page has that one. The first page is short, so that there is a second."""
+    asked: dict[str, int | str] = {"limit": 2}
+    for _ in range(MOST_PAGES):
+        page = client.get("/v1/orders", params=asked).json()
+        orders = [order["id"] for order in page.get("orders", [])]
+        yield from orders
+        if oldest in orders or "next" not in page:
+            return
+        asked = {"limit": 50, "after": page["next"]}
 
 
 async def place_patiently(client: aiohttp.ClientSession, lines: object, attempt: Attempt) -> Attempt:
@@ -141,7 +154,7 @@ def test_a_key_with_another_body_is_refused(site: Site, client: httpx.Client, na
 
 @pytest.mark.usefixtures("shelves")
 def test_a_customer_finds_the_orders_again(client: httpx.Client, name: str) -> None:
-    """Page by page, the newest first; a replica that answers may be a moment behind."""
+    """Page by page, the newest first. A replica may be a moment behind, and a load test orders as the same customer."""
     body = {"lines": [{"sku": SKUS[0], "quantity": 1}]}
     placed = [client.post("/v1/orders", json=body, headers=headers(name)).json()["id"] for _ in range(3)]
     for order in placed:
@@ -150,9 +163,7 @@ def test_a_customer_finds_the_orders_again(client: httpx.Client, name: str) -> N
     found: list[str] = []
     while found != placed[::-1]:
         assert time.monotonic() < until, found
-        first = client.get("/v1/orders", params={"limit": 2}).json()
-        second = client.get("/v1/orders", params={"limit": 1, "after": first["next"]}).json() if "next" in first else {}
-        found = [order["id"] for page in (first, second) for order in page.get("orders", [])]
+        found = [order for order in listed(client, placed[0]) if order in placed]
 
 
 def test_nobody_orders_without_a_token(site: Site, client: httpx.Client, name: str) -> None:
