@@ -58,7 +58,8 @@ def running(site: Site, lender: str) -> Iterator[Router]:
         run("ip", "-netns", name, "link", "set", "eth0", "up")
         enter = ["nsenter", f"--net=/run/netns/{name}", f"--mount=/proc/{site.lab.host(lender).pid}/ns/mnt"]
         bird = ["/usr/sbin/bird", "-f", "-c", "/tmp/router.conf", "-s", "/tmp/router.socket"]  # noqa: S108
-        with subprocess.Popen(["nice", "-n", "-20", *enter, *bird], preexec_fn=cgroups.go_first) as process:
+        command = ["nice", "-n", "-20", *enter, *bird]
+        with subprocess.Popen(command, preexec_fn=cgroups.go_first) as process:  # noqa: PLW1509
             try:
                 yield Router(name, edges)
             finally:

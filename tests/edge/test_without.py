@@ -1,4 +1,4 @@
-"""The optional parts stop when the inventory no longer uses them. This file comes last, because it switches them off."""
+"""The optional parts stop when the inventory no longer uses them. This file must come last."""
 
 from __future__ import annotations
 

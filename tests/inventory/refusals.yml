@@ -319,7 +319,7 @@ haproxy:
   - vars: {haproxy_acme_dns: cf, haproxy_acme_dns_settings: {CF_Token: "a\nb"}}
     says: [haproxy_acme must be true, each with one line of text]
   - vars: {haproxy_redirects: {a b: c, a.example: "http://b.example", b.example: B.example/x}}
-    says: [(it has a b), a.example must lead to an address such as, b.example must lead to a name that is not redirected]
+    says: [(it has a b), a.example must lead to an address such as, a name that is not redirected itself]
   - change: {kind: tcp, publish: {port: 40000, tls: true, alow: [192.0.2.1]}}
     says: ["`port` in `publish` of orders-api must be from 1 to 32767", must be pass or terminate, (it has alow),
            "`allow` in `publish` of orders-api must be a list", "`routes` of orders-api needs HTTP"]

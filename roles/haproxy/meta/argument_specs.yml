@@ -58,7 +58,7 @@ argument_specs:
         type: bool
         default: false
       haproxy_redirects:
-        description: "Host names whose requests are redirected, each with its target: C({www.example.com: example.com})."
+        description: "Host names to redirect, each with its target: C({www.example.com: example.com})."
         type: dict
         default: {}
       haproxy_http3:

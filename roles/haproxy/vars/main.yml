@@ -9,7 +9,8 @@ __haproxy_certificate: >-
 # and its own to all others.
 __haproxy_acme_dir: /var/lib/public-certificate
 __haproxy_acme_served: "{{ __haproxy_acme_dir }}/served"
-__haproxy_for_users: "crt {{ __haproxy_certificate }}{{ ' crt ' ~ __haproxy_acme_served if haproxy_acme | bool else '' }}"
+__haproxy_for_users: >-
+  crt {{ __haproxy_certificate }}{{ ' crt ' ~ __haproxy_acme_served if haproxy_acme | bool else '' }}
 __haproxy_acme_config: /etc/haproxy/dehydrated
 __haproxy_acme_names: /etc/haproxy/dehydrated-names
 __haproxy_acme_hook: /usr/local/lib/freehold/serve-certificate
