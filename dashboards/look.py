@@ -160,9 +160,12 @@ def lines(
     most: float | None = None,
     least: float | None = 0,
     down: str = "",
+    is_optional: bool = False,
 ) -> models.Panel:
-    """Return a panel that shows values over time."""
+    """Return a panel that shows values over time. An optional one is for a part that an inventory may not use."""
     panel = _frame(timeseries.Panel(), title, says, unit=unit, limits=limits, size=(width, 8), down=down)
+    if is_optional:
+        panel.no_value("Not in use")
     panel.color_scheme(dashboard.FieldColor().mode(models.FieldColorModeId.PALETTE_CLASSIC))
     panel.line_width(1).fill_opacity(25 if stacked else 5).show_points(commons.VisibilityMode.NEVER)
     panel.tooltip(common.VizTooltipOptions().mode(commons.TooltipDisplayMode.MULTI).sort(commons.SortOrder.DESCENDING))

@@ -149,8 +149,7 @@ def bytes_moved() -> Panel:
 
 
 def _rate(metric: str, backend: str) -> str:
-    """Return the rate of a backend that exists only while it is in use."""
-    return f'sum(rate(haproxy_backend_{metric}_total{{{HERE}, proxy="{backend}"}}[$__rate_interval])) or vector(0)'
+    return f'sum(rate(haproxy_backend_{metric}_total{{{HERE}, proxy="{backend}"}}[$__rate_interval]))'
 
 
 def inspected() -> Panel:
@@ -160,6 +159,7 @@ def inspected() -> Panel:
         Query(_rate("http_responses", "waf"), "inspected"),
         Query(_rate("responses_denied", "waf"), "blocked"),
         unit=look.REQUESTS,
+        is_optional=True,
     )
 
 
@@ -170,6 +170,7 @@ def limited() -> Panel:
         Query(_rate("http_responses", "limited"), "above a limit"),
         Query(_rate("http_responses", "banned"), "banned"),
         unit=look.REQUESTS,
+        is_optional=True,
     )
 
 
@@ -180,6 +181,7 @@ def cached() -> Panel:
         Query(_rate("http_responses", "cache"), "all"),
         Query(_rate("http_cache_hits", "cache"), "answered by HAProxy"),
         unit=look.REQUESTS,
+        is_optional=True,
     )
 
 
@@ -187,28 +189,29 @@ def published() -> Panel:
     return look.lines(
         "Published TCP ports",
         "Open connections to services of the kind tcp, and to published stores.",
-        Query(
-            f'sum by (proxy) (haproxy_frontend_current_sessions{{{HERE}, proxy=~".+_tcp"}}) or vector(0)', "{{proxy}}"
-        ),
+        Query(f'sum by (proxy) (haproxy_frontend_current_sessions{{{HERE}, proxy=~".+_tcp"}})', "{{proxy}}"),
         unit=look.COUNT,
+        is_optional=True,
     )
 
 
 def name_servers() -> Panel:
     return look.lines(
         "Name servers that answer",
-        "Edge hosts on which PowerDNS answers. None, if topology_dns_zone is not set.",
-        Query(f'sum(haproxy_server_status{{{HERE}, proxy="dns", state="UP"}}) or vector(0)', "hosts"),
+        "Edge hosts on which PowerDNS answers.",
+        Query(f'sum(haproxy_server_status{{{HERE}, proxy="dns", state="UP"}})', "hosts"),
         unit=look.COUNT,
+        is_optional=True,
     )
 
 
 def routers() -> Panel:
     return look.lines(
         "BGP sessions",
-        "Sessions of the edge hosts with their routers. None, if topology_bgp_address is not set.",
-        Query('sum(freehold_bgp_session_up{zone=~"$zone", instance=~"$host"}) or vector(0)', "sessions"),
+        "Sessions of the edge hosts with their routers.",
+        Query('sum(freehold_bgp_session_up{zone=~"$zone", instance=~"$host"})', "sessions"),
         unit=look.COUNT,
+        is_optional=True,
     )
 
 

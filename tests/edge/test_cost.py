@@ -1,4 +1,4 @@
-"""What the optional parts of the edge cost (docs/reference/measurements.md)."""
+"""What the optional parts of the edge cost (docs/reference/measurements.md), and that the dashboard shows them."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ import time
 import pytest
 
 from tests.load import vegeta
+from tests.support import panels, watch
 from tests.support.site import Site
 
 pytestmark = [pytest.mark.slow("three minutes", "edge"), pytest.mark.usefixtures("variables")]
@@ -63,3 +64,10 @@ def test_the_first_stage_of_the_waf_costs_little(site: Site) -> None:
         added[kind] = filtered - bare
     # On a machine where the rule engine takes 2 ms, this is 0.1 ms.
     assert max(added["product read"], added["order"]) < max(0.1, added["search"] / 20)
+
+
+def test_the_optional_panels_show_something(site: Site) -> None:
+    asked = [one for one in panels.queries(panels.load()["edge"]) if one.is_optional]
+    assert len({one.panel for one in asked}) == 6
+    expressions = [panels.filled(one.expr, {}) for one in asked]
+    watch.wait_for(lambda: [one for one in expressions if not watch.has_figure(watch.query(site, one))], pause=10)

@@ -44,6 +44,7 @@ class Asked:
 
     panel: str
     expr: str
+    is_optional: bool = False  # the panel is empty unless the inventory uses a part
 
 
 @dataclass(frozen=True)
@@ -69,7 +70,11 @@ def panels(board: Mapping[str, Any]) -> list[dict[str, Any]]:
 def queries(board: Mapping[str, Any], source: str = "prometheus") -> list[Asked]:
     """Return what a dashboard's panels ask a kind of data source."""
     asked = [(panel, target) for panel in panels(board) for target in panel["targets"]]
-    return [Asked(panel["title"], target["expr"]) for panel, target in asked if panel["datasource"]["type"] == source]
+    return [
+        Asked(panel["title"], target["expr"], "noValue" in panel.get("fieldConfig", {}).get("defaults", {}))
+        for panel, target in asked
+        if panel["datasource"]["type"] == source
+    ]
 
 
 def traced(board: Mapping[str, Any]) -> list[str]:

@@ -94,6 +94,7 @@ def test_every_panel_shows_something(site: Site, name: str) -> None:
         (asked.panel, panels.filled(asked.expr, chosen))
         for chosen in selections(site, panels.choices(BOARDS[name]))
         for asked in panels.queries(BOARDS[name])
+        if not asked.is_optional
     }
     left = sorted(wanted)
 
