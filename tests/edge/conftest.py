@@ -48,7 +48,7 @@ SERVICES: list[dict[str, object]] = [
         "publish": {"port": 7777, "allow": "0.0.0.0/0", "tls": "terminate", "proxy_protocol": True, "idle_seconds": 5},
     },
 ]
-BAN_AFTER, BAN_SECONDS, BODY_SECONDS, FAILED_LOGINS, NEW_CONNECTIONS = 30, (5, 120), 3, 5, 40
+BAN_AFTER, BAN_SECONDS, BODY_SECONDS, FAILED_LOGINS, NEW_CONNECTIONS = 30, (5, 600), 3, 5, 40
 # Last numbers of addresses in the lab's network that no tier has.
 PARTNER, ROUTER, PROXY, STRANGERS = 197, 198, 199, iter(range(200, 240))
 STORES = {"postgres": 25432, "postgres_read": 25433, "rabbitmq": 25671}

@@ -128,7 +128,7 @@ def test_bans_reach_all_hosts_grow_and_can_be_lifted(site: Site, stranger: Stran
     assert offend(site, address, FEW) > BAN_SECONDS[0]
     faults.insist(site, edges, "sudo systemctl reload haproxy")
     faults.insist(site, sorted(edges - {site.vip_holder()})[:1], "sudo systemctl restart haproxy")
-    watch.wait_for(lambda: sorted(edges - refusing(site, address)), 15)
+    watch.wait_for(lambda: sorted(edges - refusing(site, address)))
     assert [ban["count"] for ban in json.loads(freehold("bans", "--json")) if ban["address"] == address] == [2]
     freehold("bans", "--lift", address)
     assert refusing(site, address) == set()

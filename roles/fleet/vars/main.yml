@@ -277,7 +277,7 @@ __fleet_volume_host_rules:
 __fleet_aws_kept: "{{ __fleet_aws_volumes.volumes | map(attribute='tags.Name') | sort if fleet_keep_volumes else [] }}"
 __fleet_aws_resized: "{{ __fleet_aws_after.instances | freehold.platform.aws_resized(__fleet_aws_wanted | int) }}"
 # App hosts in hosts.yml count, but do not belong to the group.
-__fleet_aws_declared: "{{ groups['app'] | difference(groups['fleet_added'] | default([])) }}"
+__fleet_aws_declared: "{{ groups['app'] | difference(groups['fleet_added'] | default([])) | sort }}"
 __fleet_aws_wanted: "{{ fleet_hosts | int - __fleet_aws_declared | length }}"
 __fleet_aws_rules:
   - that: fleet_aws_region is match('^[a-z]+(-[a-z]+)+-[0-9]+$')

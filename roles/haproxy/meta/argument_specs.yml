@@ -43,7 +43,6 @@ argument_specs:
       haproxy_acme_dns_settings:
         description: Environment variables that acme.sh needs for that provider, such as its API token.
         type: dict
-        no_log: true
         default: {}
       haproxy_acme_dns_seconds:
         description: Time until all name servers of that provider have a new record, in seconds.
