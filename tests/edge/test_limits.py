@@ -93,6 +93,12 @@ def test_only_a_trusted_proxy_names_the_client(site: Site, stranger: Stranger) -
         assert proxy.get(FEW, headers={"X-Forwarded-For": "192.0.2.10"}).status_code == OK
 
 
+def test_a_load_balancer_can_check_each_edge_host(site: Site) -> None:
+    for host in site.groups["edge"]:
+        url = f"http://{site.addresses[host]}/.well-known/freehold/serving"
+        assert httpx.get(url, trust_env=False).status_code == OK
+
+
 def refusing(site: Site, address: str) -> set[str]:
     """Return the edge hosts that close a new connection from an address."""
     context, found = ssl.create_default_context(cafile=site.authority), set()

@@ -26,7 +26,7 @@ description:
     requests end and keepalived hands the address over. Their clients repeat the first packet, and reach the next host.
   - An address that is announced with BGP is withdrawn at the same moment.
   - With neither, C(drained) refuses new connections instead, so that clients try the next DNS record.
-  - With C(dns_seconds), it first leaves the answers of the name servers, and waits until clients have forgotten it.
+  - With C(announce_seconds), it first fails the checks of name servers and load balancers for that long.
   - C(serving) undoes that, except that it starts no unit.
   - C(spared) waits until each backend in which C(host) is up has another host that is up, and fails otherwise.
 options:
@@ -34,7 +34,7 @@ options:
   socket: {description: Runtime socket of HAProxy., type: path, required: true}
   ports: {description: Ports for users., type: list, elements: int}
   vip: {description: "The virtual IP, if there is one.", type: str}
-  dns_seconds: {description: "TTL of the answers of the edge's name servers, if it has some.", type: int, default: 0}
+  announce_seconds: {description: Time until clients have forgotten this host., type: int, default: 0}
   bgp: {description: Whether the host announces an address., type: bool, default: false}
   host: {description: The host to be spared., type: str}
 """
@@ -53,9 +53,9 @@ ROUTER_SECONDS = 2
 def drain(parameters: dict[str, Any]) -> None:
     """Let users' connections end, and give the virtual IP up."""
     ports, vip = parameters["ports"], parameters["vip"]
-    if parameters["dns_seconds"]:
-        tell(parameters["socket"], "add map virt@dns leaving 1")
-        time.sleep(DNS_CHECK_SECONDS + parameters["dns_seconds"])
+    if parameters["announce_seconds"]:
+        tell(parameters["socket"], "add map virt@checks leaving 1")
+        time.sleep(DNS_CHECK_SECONDS + parameters["announce_seconds"])
     tell(parameters["socket"], "add map virt@edge leaving 1")
     older = clients(ports)
     wait_for(lambda: not older & clients(ports), IDLE_SECONDS, pause=0.5)
@@ -68,7 +68,7 @@ def drain(parameters: dict[str, Any]) -> None:
             run("systemctl", "stop", *units)
         if parameters["bgp"]:
             time.sleep(ROUTER_SECONDS)
-        if parameters["dns_seconds"] or not vip:
+        if parameters["announce_seconds"] or not vip:
             run("systemctl", "stop", "haproxy")
 
 
@@ -89,7 +89,7 @@ def main() -> None:
             "socket": {"type": "path", "required": True},
             "ports": {"type": "list", "elements": "int"},
             "vip": {"type": "str", "default": ""},
-            "dns_seconds": {"type": "int", "default": 0},
+            "announce_seconds": {"type": "int", "default": 0},
             "bgp": {"type": "bool", "default": False},
             "host": {"type": "str"},
         },
@@ -102,8 +102,8 @@ def main() -> None:
         elif state == "serving":
             allow_new_connections()
             tell(path, "clear map virt@edge")
-            if module.params["dns_seconds"]:
-                tell(path, "clear map virt@dns")
+            if module.params["announce_seconds"]:
+                tell(path, "clear map virt@checks")
         elif not wait_for(lambda: not needed_by(path, host), SPARE_SECONDS, pause=1):
             module.fail_json(
                 msg=f"{host} is not stopped, because no other host answers for {', '.join(needed_by(path, host))}. "

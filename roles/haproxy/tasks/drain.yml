@@ -3,7 +3,7 @@
   freehold.platform.edge_traffic:
     state: drained
     socket: "{{ __haproxy_socket }}"
-    dns_seconds: "{{ topology_dns_seconds if topology_dns_zone else 0 }}"
+    announce_seconds: "{{ topology_dns_seconds if __haproxy_is_checked else 0 }}"
     ports: "{{ [topology_ports.https, topology_ports.http] }}"
     vip: "{{ topology_vip }}"
     bgp: "{{ topology_bgp_address | length > 0 }}"

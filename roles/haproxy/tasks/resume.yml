@@ -3,4 +3,4 @@
   freehold.platform.edge_traffic:
     state: serving
     socket: "{{ __haproxy_socket }}"
-    dns_seconds: "{{ topology_dns_seconds if topology_dns_zone else 0 }}"
+    announce_seconds: "{{ topology_dns_seconds if __haproxy_is_checked else 0 }}"

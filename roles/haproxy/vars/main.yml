@@ -44,6 +44,7 @@ __haproxy_services: "{{ topology_services | selectattr('kind', 'equalto', 'web')
 __haproxy_routes: "{{ __haproxy_services | freehold.platform.edge_routes }}"
 __haproxy_backends: "{{ __haproxy_services | freehold.platform.edge_backends }}"
 __haproxy_bans: "{{ haproxy_ban_after | int > 0 }}"
+__haproxy_is_checked: "{{ topology_dns_zone | length > 0 or topology_trusted_proxies | length > 0 }}"
 __haproxy_peers_port: "{{ topology_ports.haproxy_peers | default(8407) }}"
 # Keycloak answers a wrong password in its form with 200, and a right one with a redirect.
 __haproxy_login_limits: >-
