@@ -11,8 +11,8 @@ import httpx
 import pytest
 
 from freehold.lab.machine import run
-from tests.support import images
-from tests.support.needs import converge, eventually, variables_file
+from tests.support import images, watch
+from tests.support.needs import converge, variables_file
 from tests.support.site import Site
 
 PROGRAM = ["python3", "/opt/program.py"]
@@ -89,6 +89,10 @@ def connect(site: Site, address: str | None = None) -> httpx.Client:
     return httpx.Client(base_url=site.url, transport=transport, trust_env=False, timeout=30)
 
 
+def until_served(client: httpx.Client, path: str) -> None:
+    watch.wait_for(lambda: [] if (answer := client.get(path)).is_success else [answer.text], pause=0.5)
+
+
 @pytest.fixture(scope="session")
 def variables(site: Site, tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, object]]:
     """Switch everything on, and return the variables for that."""
@@ -102,8 +106,8 @@ def variables(site: Site, tmp_path_factory: pytest.TempPathFactory) -> Iterator[
     try:
         converge()
         with connect(site) as client:
-            eventually(client, "/echo/", "number")
-            eventually(client, "/watched/", "number")
+            until_served(client, "/echo/")
+            until_served(client, "/watched/")
         yield given
     finally:
         variables_file(site).unlink()

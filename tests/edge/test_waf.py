@@ -13,10 +13,10 @@ from typing import Any
 import httpx
 import pytest
 
+from tests.edge.conftest import until_served
 from tests.support import faults, ledger, people, watch
 from tests.support.attacks import ATTACKS, BROWSER, ORDINARY, placed
 from tests.support.commands import freehold
-from tests.support.needs import eventually
 from tests.support.site import Site
 
 pytestmark = [pytest.mark.slow("five minutes", "edge"), pytest.mark.usefixtures("variables")]
@@ -163,7 +163,7 @@ def test_without_the_engine_only_requests_that_need_it_fail(site: Site, client: 
     try:
         assert client.get("/echo/").status_code == HTTPStatus.SERVICE_UNAVAILABLE
         assert client.get("/v1/products").is_success
-        eventually(client, "/watched/", "number")
+        until_served(client, "/watched/")
     finally:
         faults.insist(site, [holder], "sudo systemctl start waf")
-    eventually(client, "/echo/", "number")
+    until_served(client, "/echo/")
