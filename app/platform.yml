@@ -37,7 +37,8 @@ topology_order_services:
     egress: [identity, names, postgres, rabbitmq, traces, valkey]
     pre_deploy: [orders, migrate]
     pre_deploy_secrets: [orders_owner_database_password]
-    waf: {mode: "{{ sample_shop_waf }}", openapi: sample_shop/openapi.json}
+    # After a login, `iss` has the address of the site, and the rules refuse one with an IP address.
+    waf: {mode: "{{ sample_shop_waf }}", openapi: sample_shop/openapi.json, ignore: [iss]}
     routes:
       - {path: /v1/orders, exact: true, method: POST, timeout_ms: 300, retries: 29, retry_posts: true}
       - {path: /v1/orders/, exact: true, method: POST, timeout_ms: 300, retries: 29, retry_posts: true}
