@@ -78,10 +78,11 @@ def test_failed_logins_at_keycloak_are_limited(site: Site, stranger: Stranger) -
         wrong = [client.post(path, data=right | {"client_secret": "a"}).status_code for _ in range(FAILED_LOGINS + 1)]
     assert wrong == [HTTPStatus.UNAUTHORIZED] * FAILED_LOGINS + [REFUSED]
     with connect(site, stranger()) as client:
-        page = client.get("/login", follow_redirects=True).text
-        form = html.unescape(page.partition('action="')[2].partition('"')[0])
-        guesses = [client.post(form, data={"username": "nobody", "password": "a"}) for _ in range(FAILED_LOGINS + 1)]
-    assert (guesses[0].status_code, guesses[-1].status_code) == (OK, REFUSED)
+        pages = [client.get("/login", follow_redirects=True)]
+        for _ in range(FAILED_LOGINS + 1):
+            form = html.unescape(pages[-1].text.partition('action="')[2].partition('"')[0])
+            pages.append(client.post(form, data={"username": "nobody", "password": "a"}))
+    assert [page.status_code for page in pages[1:]] == [OK] * FAILED_LOGINS + [REFUSED]
 
 
 def test_only_a_trusted_proxy_names_the_client(site: Site, stranger: Stranger) -> None:
