@@ -6,9 +6,9 @@ import json
 import statistics
 import time
 
+import httpx
 import pytest
 
-from tests.load import vegeta
 from tests.support import panels, watch
 from tests.support.site import Site
 
@@ -22,7 +22,7 @@ REQUESTS = {
     "order": ("/v1/orders", ORDERING, ORDER),
     "search": ("/v1/products?q=green+tea", {}, b""),
 }
-ROUNDS, COUNT, RATE, REST_SECONDS = 5, 150, 75, 30
+ROUNDS, COUNT, REST_SECONDS = 5, 200, 30
 
 
 def cpu_seconds(site: Site, host: str, units: tuple[str, ...]) -> float:
@@ -45,15 +45,17 @@ def test_the_parts_are_small_at_rest(site: Site) -> None:
     assert (0 < cores < 0.03, 0 < megabytes < 200) == (True, True)
 
 
-def test_the_first_stage_of_the_waf_costs_little(site: Site) -> None:
+def test_the_first_stage_of_the_waf_costs_little(site: Site, client: httpx.Client) -> None:
     """Two services with the same program get the same requests in turns. One has the WAF, with the shop's document."""
-    host, server = site.vip_holder(), vegeta.Server(site.url, site.authority)
+    host = site.vip_holder()
 
     def milliseconds(name: str, kind: str) -> float:
         path, headers, body = REQUESTS[kind]
-        requests = [vegeta.Request(path, headers={"Host": f"{name}.example", **headers}, body=body)] * COUNT
+        headers = {"Host": f"{name}.example", **headers}
         before = cpu_seconds(site, host, ("haproxy", "waf"))
-        assert [answer.error for answer in vegeta.send(server, requests, RATE) if answer.error] == []
+        # Not with the load generator, whose own header sends each request to the rule engine.
+        for _ in range(COUNT):
+            client.request("POST" if body else "GET", path, headers=headers, content=body).raise_for_status()
         return (cpu_seconds(site, host, ("haproxy", "waf")) - before) * 1000 / COUNT
 
     added = {}
@@ -69,5 +71,5 @@ def test_the_first_stage_of_the_waf_costs_little(site: Site) -> None:
 def test_the_optional_panels_show_something(site: Site) -> None:
     asked = [one for one in panels.queries(panels.load()["edge"]) if one.is_optional]
     assert len({one.panel for one in asked}) == 6
-    expressions = [panels.filled(one.expr, {}) for one in asked]
+    expressions = [panels.filled(one.expr, {"zone": ".*", "host": ".*"}) for one in asked]
     watch.wait_for(lambda: [one for one in expressions if not watch.has_figure(watch.query(site, one))], pause=10)
