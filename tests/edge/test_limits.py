@@ -167,12 +167,20 @@ def test_the_firewall_limits_new_connections(site: Site, stranger: Stranger) -> 
 def test_a_flood_from_one_address_does_not_harm_another(site: Site, stranger: Stranger) -> None:
     ledger.stock_up(site, ("FLOOD-1",))
     attacker, path = stranger(), "/v1/products/FLOOD-1"
-    user = vegeta.Server(site.url, site.authority, stranger())
+    user = stranger()
 
     def p99(seconds: int) -> float:
-        answers = vegeta.send(user, [vegeta.Request(path)] * (CALM_RATE * seconds), CALM_RATE)
-        assert [answer.error for answer in answers if answer.error] == []
-        return sorted(answer.seconds for answer in answers)[len(answers) * 99 // 100 - 1]
+        """Not with the load generator, whose own header sends each request to the rule engine."""
+        times = []
+        with connect(site, user) as client:
+            client.get(path)
+            start = time.monotonic()
+            for number in range(CALM_RATE * seconds):
+                due = start + (number + 1) / CALM_RATE
+                time.sleep(max(0, due - time.monotonic()))
+                client.get(path).raise_for_status()
+                times.append(time.monotonic() - due)
+        return sorted(times)[len(times) * 99 // 100 - 1]
 
     calm = p99(10)
     requests = [vegeta.Request("/v1/products?q=flood")] * (FLOOD_RATE * FLOOD_SECONDS)
