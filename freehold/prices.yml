@@ -91,7 +91,7 @@ prices:
 # One server in EUR per month, without taxes: for each size the cheapest x86 type that is not burstable and shares no
 # cores. `make prices` does not update these.
 rented:
-  credit: MoveInfra, CC BY 4.0
+  credit: EU Cloud Price Index by MoveInfra, CC BY 4.0
   source: https://github.com/moveinfra/eu-cloud-prices/blob/09c584b695db5f288426e3bbd026e069ccf0576a/data/eu-cloud-prices.json
   date: 2026-10-28
   sizes: ["2 vCPUs, 8 GB", "4 vCPUs, 16 GB", "8 vCPUs, 32 GB"]
