@@ -159,7 +159,7 @@ def test_security_groups_let_in_what_the_access_matrix_names_and_nothing_else(ac
         "0.0.0.0/0": {80, 443},
         "10.40.16.0/20": {22},
         "freehold-aws-edge": {112},
-        "freehold-aws-ops": {8405, 9100},
+        "freehold-aws-ops": {8405, 8406, 9100},
     }
     assert {443, 8443} & reached["freehold-aws-app"]["freehold-aws-edge"] == {8443}
     assert {5432, 5671, 2379} & reached["freehold-aws-data"]["freehold-aws-app"] == {5671, 2379}
