@@ -6,8 +6,7 @@ import hashlib
 from base64 import b64encode
 from typing import Any
 
-# Number of points on the curve P-256. A private key is a number between 0 and this.
-ORDER = 0xFFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC632551
+from ansible_collections.freehold.platform.plugins.filter.acme import ORDER
 
 
 def zone_key(secret: str) -> str:
