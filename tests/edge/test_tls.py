@@ -13,8 +13,6 @@ from tests.support.site import Site
 pytestmark = [pytest.mark.slow("three minutes", "edge"), pytest.mark.usefixtures("variables")]
 
 AUTHORITY = "/etc/freehold/pki/ca.crt"
-# Of the lab's own certificate, which names no public domain and cannot be revoked.
-EXPLAINED = {"cert_revocation", "cert_expirationStatus", "cert_notAfter", "overall_grade"}
 
 
 def visitor(site: Site) -> str:
@@ -44,5 +42,4 @@ def test_testssl_finds_nothing_of_medium_severity(site: Site) -> None:
     scan = f"testssl --quiet --nodns none --add-ca {AUTHORITY} --overwrite --jsonfile /tmp/tls.json {site.url}/echo/"
     found = json.loads(site.ask(host, f"{scan} > /dev/null; cat /tmp/tls.json", seconds=1200))
     assert {one["id"] for one in found} >= {"TLS1_3", "HSTS_time", "heartbleed", "scanTime"}
-    serious = [one for one in found if one["severity"] in {"MEDIUM", "HIGH", "CRITICAL", "FATAL"}]
-    assert [one for one in serious if one["id"] not in EXPLAINED] == []
+    assert [one for one in found if one["severity"] in {"MEDIUM", "HIGH", "CRITICAL", "FATAL"}] == []
