@@ -86,6 +86,8 @@ class Amazon:
             environ["wsgi.input"] = io.BytesIO(body)
             begun: list[Any] = []
             answer = b"".join(backend(environ, lambda *head: begun.extend(head)))
+            if request and request.operation == "CreateImage":
+                _tag_snapshot(request, answer)
             # Amazon says no ports of what has none.
             answer = answer.replace(b"<fromPort>-1</fromPort>", b"").replace(b"<toPort>-1</toPort>", b"")
             # And of a volume it says what it has not.
@@ -115,10 +117,9 @@ class Amazon:
             pair = ec2.key_pairs.get(given["KeyName"])
             things[f"key-pair/{given['KeyName']}"] = pair.id if pair else ""
         if request.operation == "DisassociateRouteTable":  # it names only the association
-            tables = [
-                each.id for each in list(ec2.route_tables.values()) if given["AssociationId"] in each.associations
-            ]
-            things |= dict(zip(tables, tables, strict=True))
+            for table in list(ec2.route_tables.values()):
+                if given["AssociationId"] in table.all_associations_ids:
+                    things[table.id] = table.id
         if template := ec2.launch_template_name_to_ids.get(given.get("LaunchTemplateName")):
             things[template] = template
         owners = {name: ec2.tags.get(thing, {}).get("freehold", "") for name, thing in things.items()}
@@ -157,7 +158,7 @@ def _as_moto_knows_it(request: Request, body: bytes) -> bytes:
     """Return what moto takes in place of a request that Amazon takes as well."""
     if request.operation == "ScheduleKeyDeletion":  # by ARN
         return re.sub(rb'"arn:[^"]*:key/', b'"', body)
-    if request.operation == "CreateImage":  # tags for the image alone, which are its snapshot's too
+    if request.operation == "CreateImage":  # it refuses tags for the snapshot
         for number in re.findall(rb"TagSpecification\.(\d+)\.ResourceType=snapshot", body):
             body = re.sub(rb"&?TagSpecification\." + number + rb"\.[^&]*", b"", body)
         return body
@@ -167,6 +168,18 @@ def _as_moto_knows_it(request: Request, body: bytes) -> bytes:
     }:  # of a protocol without ports
         return re.sub(rb"(IpPermissions\.\d+\.)IpProtocol=112", rb"\g<0>&\g<1>FromPort=-1&\g<1>ToPort=-1", body)
     return body
+
+
+def _tag_snapshot(request: Request, answer: bytes) -> None:
+    """Give the snapshot of a new image the tags that the request has for it."""
+    given, ec2 = request.parameters, ec2_backends[ACCOUNT][REGION]
+    tags = {
+        value: given[name.removesuffix("Key") + "Value"]
+        for name, value in given.items()
+        if name.endswith(".Key") and given[name.partition(".Tag.")[0] + ".ResourceType"] == "snapshot"
+    }
+    for image in re.findall(r"<imageId>(.*?)</imageId>", answer.decode()):
+        ec2.create_tags([ec2.amis[image].ebs_snapshot.id], tags)
 
 
 def _read(environ: Mapping[str, Any], body: bytes) -> Request | None:

@@ -5,12 +5,14 @@ from __future__ import annotations
 import json
 import re
 
+import boto3
 import botocore.session
 import pytest
 from botocore import xform_name
 
-from tests.aws.amazon import Request
+from tests.aws.amazon import REGION, Request
 from tests.aws.conftest import ROOT
+from tests.aws.modules import Modules, tagged
 from tests.aws.permissions import BOUNDARY, EC2, FILE, IAM, STATEMENTS, allows, denied
 
 OURS = {"aws:ResourceTag/freehold": "freehold-production"}
@@ -71,3 +73,20 @@ def test_the_boundary_stays_and_other_identities_cannot_be_used() -> None:
 def test_resources_of_others_cannot_be_tagged_or_changed(operation: str, thing: str) -> None:
     assert not denied([Request("ec2", operation, {}, {thing: "freehold-production"})])
     assert denied([Request("ec2", operation, {}, {thing: ""})])
+
+
+@pytest.mark.parametrize("is_ours", [True, False])
+def test_the_snapshot_of_an_image_and_the_table_of_an_association_are_judged_by_their_own_tags(
+    modules: Modules, is_ours: bool
+) -> None:
+    ec2, subnet = boto3.client("ec2", region_name=REGION), modules.subnet()
+    for_table, for_snapshot = (tagged("route-table"), tagged("snapshot")) if is_ours else ([], [])
+    table = ec2.create_route_table(VpcId=subnet["VpcId"], TagSpecifications=for_table)["RouteTable"]
+    association = ec2.associate_route_table(RouteTableId=table["RouteTableId"], SubnetId=subnet["SubnetId"])
+    instance = modules.instance()["InstanceId"]
+    ec2.create_image(InstanceId=instance, Name="app", TagSpecifications=tagged("image") + for_snapshot)
+    (image,) = ec2.describe_images(Owners=["self"])["Images"]
+    ec2.deregister_image(ImageId=image["ImageId"])
+    ec2.delete_snapshot(SnapshotId=image["BlockDeviceMappings"][0]["Ebs"]["SnapshotId"])
+    ec2.disassociate_route_table(AssociationId=association["AssociationId"])
+    assert len(denied(modules.amazon.requests[-2:])) == (0 if is_ours else 2)
