@@ -16,6 +16,7 @@ import botocore.session
 from botocore.model import ServiceModel, Shape
 from moto.core.base_backend import BackendDict
 from moto.ec2.models import ec2_backends
+from moto.elbv2.models import elbv2_backends
 from moto.iam.models import iam_backends
 from moto.kms.models import kms_backends
 from moto.moto_server.werkzeug_app import DomainDispatcherApplication, create_backend_app
@@ -32,7 +33,7 @@ _NO_VERSION_LEFT = (
     b"</DeleteLaunchTemplateVersionsResponse>"
 )
 _OF_VOLUMES = b"</size><snapshotId/><multiAttachEnabled>false</multiAttachEnabled><availabilityZone>"
-_CLIENTS = {"servicequotas": "service-quotas"}
+_CLIENTS = {"elasticloadbalancing": "elbv2", "servicequotas": "service-quotas"}
 _ID = re.compile(r"(i|vol|eni|vpc|subnet|sg|igw|rtb|nat|eipalloc|lt|ami|snap|eice)-[0-9a-f]+")
 # The calls of Data Lifecycle Manager, by their method and whether their path names a policy.
 _OF_POLICIES = {
@@ -112,6 +113,9 @@ class Amazon:
         if key := request.service == "kms" and (given.get("KeyId") or given.get("TargetKeyId")):
             tagged = kms_backends[ACCOUNT][REGION].tagger.get_tag_dict_for_resource(key.rpartition("/")[2])
             return replace(request, owners={"key/1": tagged.get("freehold", "")})
+        if arn := given.get("TargetGroupArn"):
+            tagged = elbv2_backends[ACCOUNT][REGION].tagging_service.get_tag_dict_for_resource(arn)
+            return replace(request, owners={"targetgroup/1": tagged.get("freehold", "")})
         things = {value: value for value in given.values() if isinstance(value, str) and _ID.fullmatch(value)}
         if request.operation == "DeleteKeyPair":
             pair = ec2.key_pairs.get(given["KeyName"])
@@ -145,6 +149,11 @@ class Amazon:
             aws_secret_access_key="nothing",  # noqa: S106
             config=botocore.config.Config(user_agent=_OWN),
         )
+
+    def targets(self, group: str) -> set[str]:
+        """Return the instances or addresses of a target group."""
+        found = self.client("elbv2").describe_target_health(TargetGroupArn=group)["TargetHealthDescriptions"]
+        return {each["Target"]["Id"] for each in found}
 
     def close(self) -> None:
         """End, and forget."""

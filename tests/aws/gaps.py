@@ -28,7 +28,7 @@ def refusal(service: str, code: str, message: str) -> Answer:
     """Return an error in the protocol of a service."""
     error = f"<Error><Code>{code}</Code><Message>{escape(message)}</Message></Error>"
     bodies = {"ec2": f"<Response><Errors>{error}</Errors></Response>"}
-    bodies |= dict.fromkeys(("autoscaling", "iam"), f"<ErrorResponse>{error}</ErrorResponse>")
+    bodies |= dict.fromkeys(("autoscaling", "elasticloadbalancing", "iam"), f"<ErrorResponse>{error}</ErrorResponse>")
     return Answer(bodies.get(service, json.dumps({"__type": code, "message": message})), "400 Bad Request", code)
 
 

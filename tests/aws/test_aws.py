@@ -63,6 +63,7 @@ def test_what_cannot_be_is_refused_in_words_before_amazon_is_asked(tmp_path: Pat
         "fleet_aws_region": "eu-central-2",
         "fleet_aws_network": "",
         "fleet_aws_app": {"instance_type": "c7i.large", "disk_gb": 30, "min": 3, "max": 2},
+        "fleet_aws_target_groups": ["edge"],
         "topology_addresses": dict.fromkeys(FIXED, "10.40.0.2"),
     }
     status, failures = run_playbook("ansible/aws.yml", ROOT / "inventories/aws/hosts.yml", "-e", json.dumps(given))
@@ -74,6 +75,7 @@ def test_what_cannot_be_is_refused_in_words_before_amazon_is_asked(tmp_path: Pat
         "fleet_aws_network",
         "fleet_aws_public_key_file",
         "fleet_aws_app",
+        "fleet_aws_target_groups",
     ):
         assert f"{name} " in said or f"{name}:" in said
     assert (

@@ -187,6 +187,29 @@ def test_the_group_shrinks_to_no_host(account: Account) -> None:
     assert set(account.hosts()) == {*NODES, "controller"}
 
 
+def test_a_load_balancer_takes_the_place_of_the_elastic_ip(account: Account) -> None:
+    hosts, named = account.hosts(), [{"Name": "tag:Name", "Values": [f"{NAME}-edge"]}]
+    made = account.amazon.client("elbv2").create_target_group(
+        Name="edge", Protocol="HTTPS", Port=443, VpcId=hosts["node1"]["VpcId"], Tags=[{"Key": "freehold", "Value": NAME}]
+    )
+    group = made["TargetGroups"][0]["TargetGroupArn"]
+    (address,) = account.ec2.describe_addresses(Filters=named)["Addresses"]
+    account.ec2.release_address(AllocationId=address["AllocationId"])
+    account.ec2.terminate_instances(InstanceIds=[hosts["node2"]["InstanceId"]])
+    given = {
+        "fleet_aws_target_groups": [group],
+        "topology_vip": "",
+        "topology_url": "https://shop.example.com",
+        "topology_trusted_proxies": ["10.40.128.0/20"],
+        "aws_second_address": "",
+    }
+    account.play("ansible/aws.yml", **given)
+    assert account.amazon.targets(group) == {account.hosts()[name]["InstanceId"] for name in NODES}
+    assert account.ec2.describe_addresses(Filters=named)["Addresses"] == []
+    assert account.play("ansible/aws.yml", **given) == set()
+    assert account.play("ansible/validate.yml", **variables(account.folder) | given) == set()
+
+
 def test_everything_is_removed_once_the_network_has_no_other_instance(account: Account) -> None:
     given = {"destroy": "aws-three", "destroy_data": "aws-three"}
     place = {"ImageId": account.variables["fleet_aws_image"], "SubnetId": account.hosts()["node1"]["SubnetId"]}

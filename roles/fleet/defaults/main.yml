@@ -23,3 +23,4 @@ fleet_aws_policy: ""
 fleet_aws_controller: {}
 fleet_aws_backup_days: 0
 fleet_aws_snapshot_days: 0
+fleet_aws_target_groups: []

@@ -145,6 +145,11 @@ argument_specs:
         description: Number of daily snapshots that AWS keeps of each volume in C(fleet_volumes). 0 takes none.
         type: int
         default: 0
+      fleet_aws_target_groups:
+        description: ARNs of the target groups of your own load balancer, in which the edge hosts are registered.
+        type: list
+        elements: str
+        default: []
       fleet_aws_app:
         description: The Auto Scaling group of the app hosts.
         type: dict

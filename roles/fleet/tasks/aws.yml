@@ -104,8 +104,17 @@
         purge_secondary_private_ip_addresses: true
         tags: "{{ __fleet_aws_tags | combine({'tier': fleet_tier, 'zone': zone}) }}"
       when:
-        - fleet_tier == 'edge'
-        - fleet_state == 'present'
+        - __fleet_at_the_door
+        - not ansible_check_mode or __fleet_aws_host is not changed
+
+    # The load balancer sends requests once its health check passes.
+    - name: Register the edge host with the load balancer
+      freehold.platform.aws_targets:
+        region: "{{ fleet_aws_region }}"
+        groups: "{{ fleet_aws_target_groups }}"
+        instance: "{{ __fleet_aws_host.instance_ids | first }}"
+      when:
+        - fleet_tier == 'edge' and fleet_state == 'present' and fleet_aws_target_groups | length > 0
         - not ansible_check_mode or __fleet_aws_host is not changed
 
     # Unlike an address that AWS assigns, it stays when the host stops or gets the Elastic IP of the users. With NAT

@@ -32,7 +32,8 @@ __fleet_rules:
       like {{ '`address`' if fleet_aws_second_address == address else 'topology_vip' }}).
   - that: __fleet_second_misplaced | length == 0
     msg: "aws_second_address: {{ __fleet_second_misplaced | join('; ') }}."
-__fleet_at_the_door: "{{ fleet_provider == 'aws' and fleet_tier == 'edge' and fleet_state == 'present' }}"
+__fleet_at_the_door: >-
+  {{ fleet_provider == 'aws' and fleet_tier == 'edge' and fleet_state == 'present' and topology_vip | length > 0 }}
 __fleet_second_misplaced: >-
   {{ __fleet_aws_subnets
      | freehold.platform.aws_misplaced({inventory_hostname: fleet_aws_second_address}, {inventory_hostname: zone},
@@ -310,6 +311,10 @@ __fleet_aws_rules:
     msg: >-
       fleet_aws_policy must be the name of the policy from docs/aws-policy.json (it is empty). The role of
       fleet_aws_controller gets this policy.
+  - that: fleet_aws_target_groups | reject('match', __fleet_aws_target_group) | length == 0
+    msg: >-
+      fleet_aws_target_groups must have ARNs of target groups in {{ fleet_aws_region }} (it has
+      {{ fleet_aws_target_groups | reject('match', __fleet_aws_target_group) | join(', ') }}).
   - that: fleet_aws_snapshot_days >= 0 and fleet_aws_snapshot_days <= 1000
     msg: "fleet_aws_snapshot_days must be from 0 to 1000 (it is {{ fleet_aws_snapshot_days }})."
   - that: __fleet_aws_wrongly_shared | length == 0
@@ -333,6 +338,7 @@ __fleet_aws_rules:
     msg: >-
       app.aws_ec2.yml must search for the hosts of {{ __fleet_aws_name }} in {{ fleet_aws_region }} (it searches for
       those of {{ __fleet_aws_source.filters['tag:freehold'] }} in {{ __fleet_aws_source.regions | join(', ') }}).
+__fleet_aws_target_group: "^arn:[a-z-]+:elasticloadbalancing:{{ fleet_aws_region }}:[0-9]+:targetgroup/"
 __fleet_aws_wrongly_shared: >-
   {{ topology_tier_networks | freehold.platform.aws_wrongly_shared(topology_addresses, groups) }}
 __fleet_aws_letters: "{{ fleet_aws_zones | freehold.platform.aws_other_letters }}"

@@ -32,3 +32,10 @@
     name: elastic-ip
     state: restarted
   when: not ansible_check_mode
+
+- name: Stop elastic-ip
+  ansible.builtin.systemd_service:
+    name: elastic-ip
+    state: stopped
+    enabled: false
+  when: not ansible_check_mode

@@ -16,4 +16,12 @@
       - {copy: elastic_ip.py, dest: "{{ __keepalived_follower }}"}
       - {src: elastic-ip.service.j2, dest: /etc/systemd/system/elastic-ip.service}
   notify: Restart elastic-ip
-  when: keepalived_second_address | length > 0
+  when: __keepalived_moves_elastic_ip
+
+# The unit is stopped only if its program was there.
+- name: Remove elastic-ip, if there is no virtual IP
+  ansible.builtin.file:
+    path: "{{ __keepalived_follower }}"
+    state: absent
+  notify: Stop elastic-ip
+  when: topology_vip | length == 0

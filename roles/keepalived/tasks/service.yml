@@ -14,7 +14,8 @@
     name: "{{ item }}"
     enabled: true
     state: started
-  loop: "{{ (['claim-address'] if keepalived_claim else []) + (['elastic-ip'] if keepalived_second_address else []) }}"
+  loop: >-
+    {{ (['claim-address'] if keepalived_claim else []) + (['elastic-ip'] if __keepalived_moves_elastic_ip else []) }}
   when: not (ansible_check_mode and __keepalived_written is changed)
 
 - name: Run the notified handlers

@@ -43,7 +43,7 @@
     in_vpc: true
     tags: "{{ __fleet_aws_tags | combine({'Name': topology_elastic_ip}) }}"
   register: __fleet_aws_door
-  when: __fleet_aws_doors.addresses | length == 0
+  when: topology_vip | length > 0 and __fleet_aws_doors.addresses | length == 0
 
 - name: Allow edge hosts to move this Elastic IP and no other
   amazon.aws.iam_policy:
@@ -51,3 +51,4 @@
     iam_name: "{{ __fleet_aws_role }}-edge"
     policy_name: elastic-ip
     policy_json: "{{ __fleet_aws_door_policy | to_json }}"
+  when: topology_vip | length > 0

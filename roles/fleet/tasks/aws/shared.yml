@@ -19,7 +19,7 @@
         name: "{{ __fleet_aws_name }}"
         hosts: "{{ __fleet_aws_hosts }}"
         group: "{{ fleet_aws_app | combine({'places': fleet_aws_zones.values() | list}) }}"
-        elastic_ips: "{{ [topology_elastic_ip] + __fleet_aws_ways_out }}"
+        elastic_ips: "{{ ([topology_elastic_ip] if topology_vip else []) + __fleet_aws_ways_out }}"
         rules: "{{ __fleet_aws_access.values() | map('freehold.platform.aws_rule_count') | max }}"
         policy: "{{ __fleet_aws_boundary }}"
 
