@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import importlib.util
 import json
 import os
 import socket
@@ -148,6 +149,37 @@ def test_an_address_that_points_to_the_first_address_of_this_host_is_corrected(a
     pointed[allocation] = "10.40.0.17"
     with account.program(account.edge1, HELD):
         until(lambda: pointed[allocation] == "10.40.0.18", 20)
+
+
+def test_two_holders_stop_taking_the_address_from_each_other_while_users_are_served(
+    account: Account, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    spec = importlib.util.spec_from_file_location("elastic_ip", PROGRAM)
+    assert spec
+    assert spec.loader
+    spec.loader.exec_module(program := importlib.util.module_from_spec(spec))
+    for name, value in account.amazon.environment.items():
+        monkeypatch.setenv(name, value)
+    hosts = {}
+    for instance in (account.edge2, account.edge1):
+        monkeypatch.setenv("AWS_EC2_METADATA_SERVICE_ENDPOINT", f"{account.metadata}/{instance}")
+        hosts[instance] = program.ElasticIp(NAME, "10.40.0.18")
+    (address,) = account.ec2.describe_addresses(Filters=[{"Name": "tag:Name", "Values": [NAME]}])["Addresses"]
+    assert address["PublicIp"].startswith("127.")
+    before = len(account.calls("AssociateAddress"))
+    with socket.create_server((address["PublicIp"], 0)) as edge:
+        program.HTTPS_PORT = edge.getsockname()[1]
+        for host in [*hosts.values()] * 10:
+            host.follow(is_holder=True)
+        assert (len(account.calls("AssociateAddress")) - before, account.leads_to()) == (6, account.edge1)
+    # Nothing answers any more.
+    hosts[account.edge2].follow(is_holder=True)
+    assert account.leads_to() == account.edge2
+    with socket.create_server((address["PublicIp"], program.HTTPS_PORT)):
+        # A drain hands the virtual IP over while the old host still answers.
+        for is_holder in (False, True):
+            hosts[account.edge1].follow(is_holder)
+    assert account.leads_to() == account.edge1
 
 
 def test_a_host_without_such_an_address_is_not_up(account: Account) -> None:

@@ -3,6 +3,8 @@
 
 keepalived decides which host has the virtual IP. When this host gets it, this program moves the Elastic IP at once. It
 checks again every 30 s, because a call may have been lost, or a late call of the previous host may have undone it.
+Hosts that do not hear each other both have the virtual IP. Each move breaks connections, and AWS may charge for it. So
+a host takes the address back only twice an hour, unless nothing answers there.
 
 Arguments: the tag `Name` of the Elastic IP, the virtual IP, and the second private address of this host, to which the
 Elastic IP should point. The systemd unit counts as started once AWS confirms that this host may move the Elastic IP,
@@ -17,6 +19,7 @@ import os
 import select
 import socket
 import sys
+import time
 import urllib.request
 from typing import Any
 
@@ -26,6 +29,10 @@ from botocore.exceptions import BotoCoreError, ClientError
 
 LOOK_SECONDS = 30
 RETRY_SECONDS = 1
+DISPUTE_LOOK_SECONDS = 5
+# The first move, and two more.
+MOST_MOVES, MOVES_SECONDS = 3, 3600
+HTTPS_PORT = 443
 ADDRESSES_CHANGE = 0x10  # RTMGRP_IPV4_IFADDR
 PATIENCE = Config(connect_timeout=2, read_timeout=5, retries={"total_max_attempts": 2})
 
@@ -39,6 +46,15 @@ def is_here(address: str) -> bool:
             if error.errno == errno.EADDRNOTAVAIL:
                 return False
             raise
+    return True
+
+
+def answers(address: str) -> bool:
+    """Return whether users can connect to an address."""
+    try:
+        socket.create_connection((address, HTTPS_PORT), timeout=2).close()
+    except OSError:
+        return False
     return True
 
 
@@ -65,6 +81,7 @@ class ElasticIp:
         self._ec2 = boto3.client("ec2", region_name=here["region"], config=PATIENCE)
         self._name = name
         self._way = {"InstanceId": here["instanceId"], "PrivateIpAddress": private, "AllowReassociation": True}
+        self._moves: list[float] = []
 
     def check(self) -> None:
         """Raise ClientError if this host may not move the Elastic IP."""
@@ -74,14 +91,23 @@ class ElasticIp:
             if error.response["Error"]["Code"] != "DryRunOperation":  # the call would have succeeded
                 raise
 
-    def lead_here(self) -> None:
-        """Point the Elastic IP to the second address of this host, unless it does already."""
+    def follow(self, is_holder: bool) -> float:
+        """Point the Elastic IP to the second address of a holder of the virtual IP. Return when to look again."""
+        if not is_holder:
+            self._moves.clear()
+            return LOOK_SECONDS
         found = self._look()
-        if any(found.get(key) != self._way[key] for key in ("InstanceId", "PrivateIpAddress")):
-            self._ec2.associate_address(AllocationId=found["AllocationId"], **self._way)
-            print(
-                f"{found['PublicIp']} points to this host now (before: {found.get('InstanceId') or 'none'})", flush=True
-            )
+        if all(found.get(key) == self._way[key] for key in ("InstanceId", "PrivateIpAddress")):
+            return LOOK_SECONDS
+        self._moves = [moved for moved in self._moves if time.monotonic() - moved < MOVES_SECONDS]
+        public, other = found["PublicIp"], found.get("InstanceId") or "none"
+        if len(self._moves) >= MOST_MOVES and answers(public):
+            print(f"<4>{public} stays at {other}, which keeps taking it. Check that VRRP arrives there.", flush=True)
+            return DISPUTE_LOOK_SECONDS
+        self._ec2.associate_address(AllocationId=found["AllocationId"], **self._way)
+        self._moves.append(time.monotonic())
+        print(f"{public} points to this host now (before: {other})", flush=True)
+        return LOOK_SECONDS
 
     def _look(self) -> dict[str, Any]:
         named = [{"Name": "tag:Name", "Values": [self._name]}]
@@ -104,10 +130,8 @@ def main() -> None:
             with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
                 systemd.sendto(b"READY=1", os.environ["NOTIFY_SOCKET"])
         while True:
-            wait = LOOK_SECONDS
             try:
-                if is_here(virtual):
-                    elastic_ip.lead_here()
+                wait = elastic_ip.follow(is_here(virtual))
             except (BotoCoreError, ClientError) as error:
                 print(f"<4>{name} could not be pointed to this host: {error}", file=sys.stderr, flush=True)
                 wait = RETRY_SECONDS
