@@ -54,8 +54,9 @@ def _valkey(current: Phase) -> Result:
     return _in_lab("valkey", "tests/system", layout="three")(current)
 
 
-def _package(current: Phase) -> Result:
-    return run_checks([pytest("package", ["tests/package"], {**os.environ, PART: "package"})], current)
+def _alone(name: str, path: str, current: Phase) -> Result:
+    """Run tests that need no lab from here."""
+    return run_checks([pytest(name, [path], {**os.environ, PART: name})], current)
 
 
 def _servers(name: str, current: Phase, path: str = "tests/servers") -> Result:
@@ -74,7 +75,12 @@ PARTS: dict[str, Part] = {
         _in_lab("tiers", "tests/system", "tests/chaos"),
     ),
     "lab": Part("the lab itself: its hosts, networks and golden images", _in_lab("lab", "tests/lab")),
-    "aws": Part("what playbooks create on AWS, against a simulator", _in_lab("aws", "tests/aws", "tests/operations")),
+    "aws": Part("nine hosts on AWS, built, scaled and removed in a simulator", partial(_alone, "aws", "tests/aws")),
+    "aws-three": Part("the same with three hosts and a controller", partial(_alone, "aws-three", "tests/aws")),
+    "aws-host": Part(
+        "an instance of the simulator that serves as an app host of the lab",
+        _in_lab("aws-host", "tests/operations", layout="three"),
+    ),
     "watching": Part("alerts, logs, traces and every dashboard panel", _in_lab("watching", "tests/system")),
     "services": Part(
         "a service of your own, images that fail, identity providers that fail",
@@ -132,7 +138,7 @@ PARTS: dict[str, Part] = {
         "three servers like those of a cloud, installed as the documentation describes", partial(_servers, "servers")
     ),
     "upgrade": Part("a lab of the first release, upgraded while it is in use", _upgrade),
-    "package": Part("a lab that `freehold up` builds after `pip install`", _package),
+    "package": Part("a lab that `freehold up` builds after `pip install`", partial(_alone, "package", "tests/package")),
     "vm": Part("the edge's roles on a virtual machine with its own kernel", testing.vm),
 }
 

@@ -345,6 +345,7 @@ def test_the_host_that_goes_is_ours_to_choose_and_amazon_makes_no_other(account:
 def test_a_run_after_scaling_changes_nothing(account: Account) -> None:
     """How many hosts the group has now, is scaling's to say."""
     assert account.play("ansible/aws.yml") == set()
+    assert account.play("tests/aws/scale.yml", app_hosts=2) == set()
 
 
 def test_nothing_is_removed_without_the_inventorys_name() -> None:
@@ -401,6 +402,7 @@ def test_all_of_it_goes_and_nothing_else(account: Account) -> None:
     assert [kms.describe_key(KeyId=key["KeyId"])["KeyMetadata"]["KeyState"] for key in kms.list_keys()["Keys"]] == [
         "PendingDeletion"
     ]
+    assert account.play("ansible/aws_destroy.yml", destroy="aws", destroy_data="aws") == set()
 
 
 def test_a_request_that_amazon_does_not_describe_is_told() -> None:

@@ -21,7 +21,7 @@ from tests.aws.permissions import BOUNDARY, FILE, denied
 from tests.inventory.conftest import variables
 from tests.support import plugins
 
-pytestmark = pytest.mark.slow("nine minutes", "aws")
+pytestmark = pytest.mark.slow("twelve minutes", "aws-three")
 
 NAME = "freehold-aws-three"
 NODES = {"node1", "node2", "node3"}
@@ -190,7 +190,11 @@ def test_the_group_shrinks_to_no_host(account: Account) -> None:
 def test_a_load_balancer_takes_the_place_of_the_elastic_ip(account: Account) -> None:
     hosts, named = account.hosts(), [{"Name": "tag:Name", "Values": [f"{NAME}-edge"]}]
     made = account.amazon.client("elbv2").create_target_group(
-        Name="edge", Protocol="HTTPS", Port=443, VpcId=hosts["node1"]["VpcId"], Tags=[{"Key": "freehold", "Value": NAME}]
+        Name="edge",
+        Protocol="HTTPS",
+        Port=443,
+        VpcId=hosts["node1"]["VpcId"],
+        Tags=[{"Key": "freehold", "Value": NAME}],
     )
     group = made["TargetGroups"][0]["TargetGroupArn"]
     (address,) = account.ec2.describe_addresses(Filters=named)["Addresses"]

@@ -84,7 +84,7 @@ def machine(site: Site) -> Iterator[None]:
         site.lab.down(HOST)
 
 
-@pytest.mark.slow("five minutes", "aws")
+@pytest.mark.slow("five minutes", "aws-host")
 def test_an_instance_becomes_an_app_host_and_ends_its_requests_before_it_goes(
     site: Site, rate: float, amazon: Amazon, inventory: Path
 ) -> None:

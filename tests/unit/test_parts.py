@@ -85,6 +85,7 @@ def test_every_slow_test_belongs_to_a_part() -> None:
         "access",
         "tasks",
         "edge",
+        *("aws-three", "aws-host"),
         *("needs", "daily", "compose", "valkey", "tutorial", "empty", "receipts", "encryption"),
         *("lab", "aws", "watching", "services", "scaling", "hosts", "stores", "tiers", "servers", "upgrade", "package"),
         *("buckets", "backups", "recovery", "drills", "overload", "rotation", "secrets", "postgres", "updates"),
