@@ -4,10 +4,12 @@
 from __future__ import annotations
 
 import json
+import re
 import select
 import socket
 import struct
 import time
+from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
 
@@ -46,6 +48,12 @@ author: Freehold
 RETURN = r"""
 interface:
   description: Name of the interface with the host's own address.
+  type: str
+  returned: success
+network_file:
+  description: >-
+    Name of the file with which systemd-networkd configures the interface. Empty if there is none, or if it has
+    C(KeepConfiguration) already.
   type: str
   returned: success
 holder:
@@ -88,6 +96,17 @@ def arp_answers(interface: str, own: str, targets: list[str], seconds: float) ->
     return found
 
 
+def network_file(module: AnsibleModule, interface: str) -> str:
+    """Return the name of the file of systemd-networkd by which it would remove other addresses from the interface."""
+    if not Path("/run/systemd/netif/state").exists():
+        return ""
+    status, shown, _ = module.run_command(["networkctl", "--json=short", "status", interface])
+    file = Path("" if status else json.loads(shown).get("NetworkFile", ""))
+    if not file.is_file() or re.search(r"^\s*KeepConfiguration\s*=", file.read_text(errors="replace"), re.MULTILINE):
+        return ""
+    return file.name
+
+
 def main() -> None:
     """Run the module."""
     module = AnsibleModule(
@@ -119,7 +138,9 @@ def main() -> None:
                 f"{', '.join(sorted(strangers))} answers on {carried[own]}. Choose a free address."
             )
         holder = "peer" if holders else "nobody"
-    module.exit_json(changed=False, interface=carried[own], holder=holder)
+    module.exit_json(
+        changed=False, interface=carried[own], holder=holder, network_file=network_file(module, carried[own])
+    )
 
 
 if __name__ == "__main__":

@@ -3,6 +3,7 @@
   freehold.platform.config_files:
     files: >-
       {{ __keepalived_files + (__keepalived_vip_files if topology_vip else [])
+         + (__keepalived_networkd_files if topology_vip and __keepalived_network.network_file else [])
          + (__keepalived_claim_files if keepalived_claim else []) }}
     absent: >-
       {{ ([] if topology_vip else __keepalived_vip_files | map(attribute='dest') | list)

@@ -20,6 +20,10 @@ __keepalived_vip_files:
     dest: /etc/keepalived/keepalived.conf
     mode: "0640"
     validate: keepalived --config-test -f %s
+# Otherwise systemd-networkd removes the virtual IP whenever it starts, such as in an update. It reads this file then.
+__keepalived_networkd_files:
+  - dest: /etc/systemd/network/{{ __keepalived_network.network_file }}.d/freehold.conf
+    content: "[Network]\nKeepConfiguration=static\n"
 __keepalived_claim_files:
   - {copy: claim-address, dest: /usr/local/lib/freehold/claim-address, mode: "0755"}
   - {copy: "{{ keepalived_claim }}", dest: "{{ __keepalived_claim }}", mode: "0755"}

@@ -61,6 +61,13 @@
         ca_path: "{{ topology_ca_file }}"
         status_code: 404
 
+    - name: Check that a restart of systemd-networkd leaves the virtual IP alone
+      ansible.builtin.shell: >-
+        timeout 4 ip -4 monitor address & sleep 0.5; systemctl restart systemd-networkd && wait
+      changed_when: false
+      register: keepalived_seen
+      failed_when: keepalived_seen.rc != 0 or topology_vip ~ '/' in keepalived_seen.stdout
+
     - name: Stop HAProxy on the host that holds the virtual IP
       ansible.builtin.systemd_service:
         name: haproxy
