@@ -49,6 +49,8 @@ SERVICES: list[dict[str, object]] = [
     },
 ]
 BAN_AFTER, BAN_SECONDS, BODY_SECONDS, FAILED_LOGINS, NEW_CONNECTIONS = 30, (5, 600), 3, 5, 40
+# In ten seconds. The lab's three hosts share two cores, which serve about a hundred requests a second.
+INSPECTIONS = 50
 # Last numbers of addresses in the lab's network that no tier has.
 PARTNER, ROUTER, PROXY, STRANGERS = 197, 198, 199, iter(range(200, 240))
 STORES = {"postgres": 25432, "postgres_read": 25433, "rabbitmq": 25671}
@@ -61,6 +63,7 @@ SETTINGS = {
     "topology_cached_buckets": {"pictures": 300},
     "edge_cache_size_mb": 64,
     "haproxy_requests_per_source": 2000,
+    "haproxy_inspections_per_source": INSPECTIONS,
     "haproxy_ban_after": BAN_AFTER,
     "haproxy_ban_seconds": BAN_SECONDS,
     "haproxy_body_timeout_ms": BODY_SECONDS * 1000,

@@ -16,7 +16,16 @@ from urllib.parse import urlsplit
 import httpx
 import pytest
 
-from tests.edge.conftest import BAN_AFTER, BAN_SECONDS, BODY_SECONDS, FAILED_LOGINS, NEW_CONNECTIONS, PROXY, connect
+from tests.edge.conftest import (
+    BAN_AFTER,
+    BAN_SECONDS,
+    BODY_SECONDS,
+    FAILED_LOGINS,
+    INSPECTIONS,
+    NEW_CONNECTIONS,
+    PROXY,
+    connect,
+)
 from tests.load import vegeta
 from tests.support import faults, ledger, watch
 from tests.support.commands import freehold
@@ -83,6 +92,17 @@ def test_failed_logins_at_keycloak_are_limited(site: Site, stranger: Stranger) -
             form = html.unescape(pages[-1].text.partition('action="')[2].partition('"')[0])
             pages.append(client.post(form, data={"username": "nobody", "password": "a"}))
     assert [page.status_code for page in pages[1:]] == [OK] * FAILED_LOGINS + [REFUSED]
+
+
+def test_an_address_has_a_share_of_the_rule_engine(site: Site, client: httpx.Client, stranger: Stranger) -> None:
+    """Above it, a service that blocks gets no uninspected request, and one that reports loses none."""
+    with connect(site, stranger()) as one, connect(site, stranger()) as other:
+        assert {one.get("/echo/").status_code for _ in range(INSPECTIONS)} == {OK}
+        refused = [one.get("/echo/") for _ in range(BAN_AFTER + 1)][-1]
+        assert refused.headers["ratelimit-policy"] == f'"inspections";q={INSPECTIONS};w=10'
+        assert [one.get(path).status_code for path in ("/watched/", "/v1/products")] == [OK, OK]
+        assert other.get("/echo/").status_code == OK
+    assert {client.get("/echo/").status_code for _ in range(INSPECTIONS + 1)} == {OK}
 
 
 def test_only_a_trusted_proxy_names_the_client(site: Site, stranger: Stranger) -> None:

@@ -303,9 +303,9 @@ haproxy:
   - change: {limits: "{{ [{'max': 1}] * 9 }}"}
     says: ["orders-api can have at most 8 `limits` (it has 9)"]
   - vars: {haproxy_ban_after: 5, haproxy_ban_seconds: [0], haproxy_never_banned: [office], haproxy_body_timeout_ms: 5,
-           topology_trusted_proxies: [0.0.0.0/0]}
+           topology_trusted_proxies: [0.0.0.0/0], haproxy_inspections_per_source: 0}
     says: [haproxy_ban_seconds must be a list of times, (it has office), each client can choose its address,
-           haproxy_body_timeout_ms must be at least 1000]
+           haproxy_body_timeout_ms must be at least 1000, haproxy_inspections_per_source must be at least 1]
   - vars: {haproxy_certificate: /nowhere.pem}
     says: [haproxy_certificate must be a PEM file, /nowhere.pem is not a file]
   - vars: {haproxy_acme: true, haproxy_acme_account_secret: secret}

@@ -27,6 +27,7 @@ haproxy_max_connections: 4000
 haproxy_max_body_bytes: 10485760
 haproxy_connections_per_source: 1000
 haproxy_requests_per_source: 20000
+haproxy_inspections_per_source: 1000
 haproxy_request_timeout_ms: 5000
 haproxy_body_timeout_ms: 30000
 # Off by default, because all users have one address behind a proxy that topology_trusted_proxies does not name.

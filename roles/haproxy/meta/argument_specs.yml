@@ -89,6 +89,12 @@ argument_specs:
         description: Maximum number of requests from one address in ten seconds. Above it, requests get a 429.
         type: int
         default: 20000
+      haproxy_inspections_per_source:
+        description: >-
+          Maximum number of requests from one address that the rule engine of the WAF inspects in ten seconds. Above it,
+          they get a 429, or pass uninspected if the WAF only reports. Does not apply to C(haproxy_never_banned).
+        type: int
+        default: 1000
       haproxy_request_timeout_ms:
         description: >-
           Maximum time to receive the headers of a request, in milliseconds. On routes with C(retry_posts), the body of

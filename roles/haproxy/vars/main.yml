@@ -153,6 +153,8 @@ __haproxy_rules:
     msg: >-
       haproxy_ban_seconds must be a list of times from 1 to 1209600, which is two weeks (it is
       {{ haproxy_ban_seconds | join(', ') }}).
+  - that: haproxy_inspections_per_source >= 1
+    msg: "haproxy_inspections_per_source must be at least 1 (it is {{ haproxy_inspections_per_source }})."
   - that: haproxy_body_timeout_ms >= 1000
     msg: "haproxy_body_timeout_ms must be at least 1000 (it is {{ haproxy_body_timeout_ms }})."
   - that: haproxy_certificate == '' or haproxy_certificate is file
