@@ -53,7 +53,6 @@ def test_the_first_stage_of_the_waf_costs_little(site: Site, client: httpx.Clien
         path, headers, body = REQUESTS[kind]
         headers = {"Host": f"{name}.example", **headers}
         before = cpu_seconds(site, host, ("haproxy", "waf"))
-        # Not with the load generator, whose own header sends each request to the rule engine.
         for _ in range(COUNT):
             client.request("POST" if body else "GET", path, headers=headers, content=body).raise_for_status()
         return (cpu_seconds(site, host, ("haproxy", "waf")) - before) * 1000 / COUNT

@@ -190,7 +190,6 @@ def test_a_flood_from_one_address_does_not_harm_another(site: Site, stranger: St
     user = stranger()
 
     def p99(seconds: int) -> float:
-        """Not with the load generator, whose own header sends each request to the rule engine."""
         times = []
         with connect(site, user) as client:
             client.get(path)

@@ -71,6 +71,11 @@ def test_other_addresses_are_inspected(target: str) -> None:
     assert not skips(f"GET {target}")
 
 
+@pytest.mark.parametrize(("value", "expected"), [("17", True), (ID, True), ("17a", False), ("DELETE", False)])
+def test_a_client_may_number_its_requests(value: str, expected: bool) -> None:
+    assert skips("GET /v1/orders", {"X-Vegeta-Seq": value}) == expected
+
+
 def test_no_header_hides_an_attack() -> None:
     names = [*BROWSER, "Host", "Authorization", "If-None-Match", "Idempotency-Key", "X-Other"]
     expression = next(shape["headers"] for shape in SHAPES if "idempotency" in shape["headers"])

@@ -13,6 +13,7 @@ from urllib.parse import urlsplit
 
 import yaml
 from ansible_collections.freehold.platform.plugins.filter.schema_patterns import (
+    FORMATS,
     SAFE,
     SAFE_CHARACTERS,
     UnprovenError,
@@ -52,6 +53,8 @@ HEADERS = {
     "sec-ch-ua-platform": '"[A-Za-z ]{1,20}"',
     "sec-ch-ua-mobile|sec-fetch-(?:dest|mode|site|user|storage-access)": r"\??[a-z01-]++",
     "user-agent": rf"{_PRODUCT}(?: \((?![^)]*\.\.)[A-Za-z0-9 ;,_.:/+-]{{1,80}}\)| {_WORD}/{_WORD}| Mobile)*+",
+    # Counters and IDs of requests. Clients cannot set the edge's own headers, which it has removed before.
+    "x-[a-z-]{1,40}+": f"[0-9]++|{FORMATS['uuid']}",
 }
 
 
