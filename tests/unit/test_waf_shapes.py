@@ -160,6 +160,12 @@ def test_other_schemas_are_always_inspected(schema: object) -> None:
     assert shapes(document(schema)) == []
 
 
+def test_many_operations_need_few_expressions() -> None:
+    many = shapes({"paths": {f"/things/{number}": {"get": {}} for number in range(1000)}})
+    assert 1 < len(many[0]["lines"]) < 10
+    assert [skips(f"GET /things/{number}", among=many) for number in (0, 500, 999, 1000)] == [True, True, True, False]
+
+
 def test_a_pattern_that_backtracks_gives_up() -> None:
     started = time.monotonic()
     assert not fits({"type": "string", "pattern": "^(a|a|aa)+b$"}, "a" * 200 + "bb")

@@ -133,6 +133,17 @@ def _operations(document: Mapping[str, Any]) -> Iterator[tuple[str, str, Mapping
                 yield method, f"{base}{path}", item, item[method]
 
 
+def _joined(lines: list[str]) -> list[str]:
+    """Return the alternatives in as few expressions as PCRE2 takes, because each one costs HAProxy time."""
+    groups, size = list[list[str]](), MAX_CODE
+    for line in lines:
+        if (size := size + _code(line) + 8) > MAX_CODE:
+            groups.append([])
+            size = _code(line)
+        groups[-1].append(line)
+    return [START + "|".join(group) for group in groups]
+
+
 def shapes(document: Mapping[str, Any]) -> list[dict[str, Any]]:
     """Return the requests that skip the rule engine: their `lines`, for each pair of `headers` and `body`."""
     found: dict[tuple[str, str], list[str]] = {}
@@ -146,8 +157,8 @@ def shapes(document: Mapping[str, Any]) -> list[dict[str, Any]]:
             for body in _bodies(document, operation):
                 headers = _headers(parameters["header"], has_body=bool(body))
                 if max(map(_code, (line, headers, body))) <= MAX_CODE:
-                    found.setdefault((START + headers, body and START + body), []).append(START + line)
-    return [{"lines": lines, "headers": headers, "body": body} for (headers, body), lines in found.items()]
+                    found.setdefault((START + headers, body and START + body), []).append(line)
+    return [{"lines": _joined(lines), "headers": headers, "body": body} for (headers, body), lines in found.items()]
 
 
 @cache
