@@ -1,4 +1,4 @@
-"""One lab whose edge has everything on, with the shop and two services that show what they get."""
+"""One lab whose edge has everything on, with the shop and services that show what they get."""
 
 from __future__ import annotations
 
@@ -47,6 +47,7 @@ SERVICES: list[dict[str, object]] = [
         "command": [*PROGRAM, "lines"],
         "publish": {"port": 7777, "allow": "0.0.0.0/0", "tls": "terminate", "proxy_protocol": True, "idle_seconds": 5},
     },
+    {"name": "sealed", "kind": "tcp", "command": [*PROGRAM, "tls"], "publish": {"port": 7778, "allow": "0.0.0.0/0"}},
 ]
 BAN_AFTER, BAN_SECONDS, BODY_SECONDS, FAILED_LOGINS, NEW_CONNECTIONS = 30, (5, 600), 3, 5, 40
 # In ten seconds. The lab's three hosts share two cores, which serve about a hundred requests a second.
@@ -57,6 +58,7 @@ STORES = {"postgres": 25432, "postgres_read": 25433, "rabbitmq": 25671}
 ZONE = "shop.example"
 # Only the router's network namespace sends packets to it.
 ANNOUNCED = "192.0.2.80"
+BGP_PASSWORD = "Only-for-the-lab 1"  # noqa: S105
 SETTINGS = {
     "sample_shop_waf": "block",
     "sample_shop_cache": True,
@@ -80,7 +82,7 @@ SETTINGS = {
     "edge_dns_records": ["@ MX 10 mail.example.org."],
     "topology_bgp_address": ANNOUNCED,
     "edge_bgp_as": 65001,
-    "edge_bgp_peers": [{"address": f"{{{{ lab_prefix }}}}.{ROUTER}", "as": 65000}],
+    "edge_bgp_peers": [{"address": f"{{{{ lab_prefix }}}}.{ROUTER}", "as": 65000, "password": BGP_PASSWORD}],
     "topology_trusted_proxies": [f"{{{{ lab_prefix }}}}.{PROXY}"],
 }
 
@@ -97,10 +99,23 @@ def until_served(client: httpx.Client, path: str) -> None:
 
 
 @pytest.fixture(scope="session")
-def variables(site: Site, tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, object]]:
+def own_certificate(site: Site) -> Path:
+    """Return a file with a key and a certificate for the name `sealed`, which the edge does not have."""
+    if not (file := site.lab.state / "sealed.pem").exists():
+        key = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-keyout", "-")
+        names = ("-subj", "/CN=sealed", "-addext", "subjectAltName=DNS:sealed")
+        file.write_text(run("openssl", "req", "-x509", *key, *names), "utf-8")
+    return file
+
+
+@pytest.fixture(scope="session")
+def variables(
+    site: Site, own_certificate: Path, tmp_path_factory: pytest.TempPathFactory
+) -> Iterator[dict[str, object]]:
     """Switch everything on, and return the variables for that."""
     archive, program = tmp_path_factory.mktemp("edge") / "image.tar", Path(__file__).with_name("program.py")
-    digest = images.variant(site.lab.state / "artifacts/orders.tar", archive, "echo", {"opt/program.py": program})
+    files = {"opt/program.py": program, "opt/own.pem": own_certificate}
+    digest = images.variant(site.lab.state / "artifacts/orders.tar", archive, "echo", files)
     common = {"image": f"echo@{digest}", "archive": str(archive), "command": PROGRAM}
     common_limits = {"port": 8000, "memory_mb": 64, "drain_seconds": 1}
     entries = [{**common, **common_limits, **service} for service in SERVICES]

@@ -3,12 +3,14 @@
 The query chooses the status, and headers of the answer: `?status=401&Cache-Control=public`. `size` adds bytes.
 The header X-Status chooses the status for the same address.
 With the argument `lines`, it is a TCP service that puts the client's address and its own ID before each line.
+With `tls`, it speaks HTTPS with the key and certificate in /opt/own.pem.
 """
 
 from __future__ import annotations
 
 import json
 import socket
+import ssl
 import sys
 import uuid
 from contextlib import suppress
@@ -61,4 +63,9 @@ class Lines(StreamRequestHandler):
 
 
 if __name__ == "__main__":
-    ThreadingHTTPServer(("", 8000), Lines if sys.argv[1:] == ["lines"] else Handler).serve_forever()
+    server = ThreadingHTTPServer(("", 8000), Lines if sys.argv[1:] == ["lines"] else Handler)
+    if sys.argv[1:] == ["tls"]:
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain("/opt/own.pem")
+        server.socket = context.wrap_socket(server.socket, server_side=True)
+    server.serve_forever()

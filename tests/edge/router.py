@@ -12,7 +12,7 @@ from pathlib import Path
 
 from freehold.lab import cgroups
 from freehold.lab.machine import run
-from tests.edge.conftest import ANNOUNCED, ROUTER
+from tests.edge.conftest import ANNOUNCED, BGP_PASSWORD, ROUTER
 from tests.support.site import Site
 
 CLONE_NEWNET = 0x40000000
@@ -49,7 +49,9 @@ def running(site: Site, lender: str) -> Iterator[Router]:
     name, address = f"router{site.lab.prefix.replace('.', '')}", f"{site.lab.prefix}.{ROUTER}"
     bridge = json.loads(run("ip", "-json", "route", "get", site.vip))[0]["dev"]
     edges = {site.addresses[host]: host for host in site.groups["edge"]}
-    peers = "".join(f"protocol bgp from edge {{ neighbor {one} as 65001; }}\n" for one in edges)
+    peers = "".join(
+        f'protocol bgp from edge {{ neighbor {one} as 65001; password "{BGP_PASSWORD}"; }}\n' for one in edges
+    )
     site.ask(lender, "cat > /tmp/router.conf", CONFIGURATION.format(address=address) + peers)
     run("ip", "netns", "add", name)
     try:

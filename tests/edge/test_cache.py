@@ -147,7 +147,15 @@ def test_no_request_fails_when_the_cache_stops(site: Site, client: httpx.Client)
     watch.wait_for(lambda: [] if "cache-status" in client.get(url).headers else ["no cache"])
 
 
-def test_the_catalogue_can_be_read_without_the_data_tier_and_the_shop(site: Site, client: httpx.Client) -> None:
+@pytest.mark.parametrize(
+    "units",
+    [
+        pytest.param("patroni pgbouncer 'valkey-server@*' rabbitmq-server etcd", id="data tier"),
+        # The edge reaches the services through them.
+        pytest.param("host-proxy", id="shop"),
+    ],
+)
+def test_the_catalogue_can_be_read_without(site: Site, client: httpx.Client, units: str) -> None:
     ledger.stock_up(site, ("CACHE-1",))
     with people.browser(site) as browser:
         assert people.sign_up(browser, people.new_user())
@@ -155,8 +163,7 @@ def test_the_catalogue_can_be_read_without_the_data_tier_and_the_shop(site: Site
         assert client.get("/v1/me").status_code == HTTPStatus.UNAUTHORIZED
     paths = ("/v1/products/CACHE-1", "/v1/products")
     before = [client.get(path).raise_for_status().json() for path in paths]
-    # The services reach all stores through the host proxies, and the edge reaches the services through them.
-    faults.insist(site, site.groups["app"], "sudo systemctl kill --signal=STOP host-proxy")
+    faults.insist(site, site.groups["app"], f"sudo systemctl kill --signal=STOP {units}")
     try:
         time.sleep(SHORT_SECONDS)
         assert [client.get(path).raise_for_status().json() for path in paths] == before
@@ -165,5 +172,5 @@ def test_the_catalogue_can_be_read_without_the_data_tier_and_the_shop(site: Site
         assert client.get(paths[0]).json() == before[0]
         print(f"a stale response took {time.monotonic() - started:.3f} s")
     finally:
-        faults.insist(site, site.groups["app"], "sudo systemctl kill --signal=CONT host-proxy")
+        faults.insist(site, site.groups["app"], f"sudo systemctl kill --signal=CONT {units}")
     health.wait_until_whole(site)

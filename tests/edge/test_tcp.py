@@ -8,7 +8,9 @@ import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager
+from pathlib import Path
 
+import httpx
 import pika
 import psycopg
 import pytest
@@ -20,7 +22,7 @@ from tests.support.site import Site
 
 pytestmark = [pytest.mark.slow("four minutes", "edge"), pytest.mark.usefixtures("variables")]
 
-LINES, IDLE_SECONDS = 7777, 5
+LINES, SEALED, IDLE_SECONDS = 7777, 7778, 5
 
 
 def connect(site: Site, source: str = "") -> ssl.SSLSocket:
@@ -69,6 +71,12 @@ def test_a_service_gets_plain_lines_and_the_client_s_address(site: Site, strange
         return ["a replica"] * (len(site.groups["app"]) - len(replicas))
 
     watch.wait_for(missing, pause=0.1)
+
+
+def test_tls_passes_through_to_a_service_with_its_own_certificate(site: Site, own_certificate: Path) -> None:
+    with httpx.Client(verify=ssl.create_default_context(cafile=own_certificate), trust_env=False) as client:
+        answer = client.get(f"https://{site.vip}:{SEALED}/a", extensions={"sni_hostname": "sealed"}).json()
+    assert (answer["path"], "x-forwarded-for" in answer["headers"]) == ("/a", False)
 
 
 def test_only_idle_connections_are_closed(site: Site) -> None:
