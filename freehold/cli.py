@@ -418,9 +418,9 @@ def _cost(inventory: str, requests: float, orders: float, answer_kb: float) -> N
 @freehold.command("prices", panel=OPERATE, works_on="", params=[ANY_INVENTORY])
 def _prices() -> int:
     """Update the prices from the AWS price list."""
-    from freehold import cost
+    from freehold import prices
 
-    return 0 if cost.refresh() else 1
+    return 0 if prices.refresh() else 1
 
 
 @freehold.command(
