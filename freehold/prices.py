@@ -19,6 +19,9 @@ from freehold.progress import console
 FILE = Path(__file__).with_name("prices.yml")
 PRICE_LIST = "https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws"
 MILLION = 1e6
+# The region in a usage type: EUC1-, EU- for Ireland, often none for us-east-1. Without a digit, TS- is another product.
+PREFIX = re.compile(r"^(?:[A-Z]{2,4}[0-9]+|EU)-")
+COLUMNS = ("SKU", "TermType", "PricePerUnit", "usageType")
 
 
 @dataclass(frozen=True)
@@ -82,47 +85,60 @@ def refresh(base: str = PRICE_LIST, file: Path = FILE) -> bool:
             whole = False
             continue
         for name in sorted(asked):
-            if name not in found:
+            if len(found[name]) != 1:
                 whole = False
-                _say(f"{name}: {address} no longer has this price. Keeping the one of {wanted[name]['date']}.")
-            elif found[name] != wanted[name]["usd"]:
-                _say(f"{name}: {wanted[name]['usd']:g} -> {found[name]:g}")
-        for name, usd in found.items():
+                listed = " and ".join(f"{usd:g}" for usd in found[name])
+                problem = f"has different prices, {listed}" if listed else "has no price"
+                _say(f"{name}: {address} {problem}. Keeping the one of {wanted[name]['date']}.")
+                continue
+            [usd] = found[name]
+            if usd != wanted[name]["usd"]:
+                _say(f"{name}: {wanted[name]['usd']:g} -> {usd:g}")
             text = _replaced(text, name, usd, published)
     file.write_text(text)
     return whole
 
 
-def read_offer(lines: Iterable[str], wanted: dict[str, dict[str, Any]]) -> tuple[str, dict[str, float]]:
-    """Return the day on which the price list of an offer was published, and the USD of each wanted price by its name.
+def read_offer(lines: Iterable[str], wanted: dict[str, dict[str, Any]]) -> tuple[str, dict[str, list[float]]]:
+    """Return the day on which the price list of an offer was published, and the different prices of each wanted item.
 
     The lines are CSV: first some with one name and one value each, then a header, then one line for each price. If a
     price falls with the quantity, the first step that is not free counts. Prices have the unit of the file, except
     those for single items, such as requests, which are converted to a price for a million.
     """
-    rows = csv.reader(lines)
-    about = {}
+    rows = filter(None, csv.reader(lines))
+    about, header = {}, []
     for row in rows:
         if row[0] == "SKU":
-            header = {name: number for number, name in enumerate(row)}
+            header = row
             break
-        about[row[0]] = row[1]
-    else:
-        raise ValueError("not a price list: no line starts with SKU")
-    found: dict[str, tuple[float, float]] = {}
+        about[row[0]] = row[-1]
+    if missing := [name for name in (*COLUMNS, "Publication Date") if name not in (*header, *about)]:
+        raise ValueError(f"not a price list: it has no {missing[0]}")
+    # By item and SKU, the start and the price of each step.
+    steps: dict[str, dict[str, list[tuple[float, float]]]] = {name: {} for name in wanted}
     for row in rows:
-        said = {name: row[number] for name, number in header.items()}
-        start, usd = float(said.get("StartingRange") or 0), float(said["PricePerUnit"])
-        if said["TermType"] != "OnDemand" or usd == 0:
+        if len(row) != len(header):
+            raise ValueError(f"not a price list: a line has {len(row)} columns instead of {len(header)}")
+        line = dict(zip(header, row, strict=True))
+        # Outposts have prices of their own under the same usage types.
+        if line["TermType"] != "OnDemand" or line.get("Location Type", "") not in {"", "AWS Region"}:
             continue
-        for name, entry in wanted.items():
-            by_sku = said["SKU"] == entry.get("sku")
-            by_type = said.get("usageType") == entry.get("usage_type", "-")
-            by_type = by_type and said.get("operation", "") == entry.get("operation", said.get("operation", ""))
-            if (by_sku or by_type) and start <= found.get(name, (start, 0))[0]:
-                found[name] = start, usd * (MILLION if entry["unit"] == "million" else 1)
-    day = datetime.datetime.fromisoformat(about["Publication Date"])
-    return day.date().isoformat(), {name: usd for name, (_, usd) in found.items()}
+        for name, item in wanted.items():
+            if _is_for(line, item) and (usd := float(line["PricePerUnit"])):
+                usd = round(usd * (MILLION if item["unit"] == "million" else 1), 10)
+                steps[name].setdefault(line["SKU"], []).append((float(line.get("StartingRange") or 0), usd))
+    day = datetime.datetime.fromisoformat(about["Publication Date"]).date().isoformat()
+    return day, {
+        name: sorted({usd for sku in skus.values() for start, usd in sku if start == min(sku)[0]})
+        for name, skus in steps.items()
+    }
+
+
+def _is_for(line: dict[str, str], item: dict[str, Any]) -> bool:
+    """Return whether a line of the price list has the usage type of an item, and its operation if it names one."""
+    usage_types = item["usage_type"] if isinstance(item["usage_type"], list) else [item["usage_type"]]
+    return PREFIX.sub("", line["usageType"]) in usage_types and item.get("operation") in {None, line.get("operation")}
 
 
 def _replaced(text: str, name: str, usd: float, date: str) -> str:

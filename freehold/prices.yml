@@ -2,7 +2,8 @@
 # AWS prices in one region, without taxes, commitments and free tiers. Each price was read in a public file
 # that quotes its source. `date` is the day on which that source was published. If no file had a price, it is
 # missing here, and `make cost` lists the item as not counted. `make prices` updates the prices from the AWS price list,
-# in which `sku` or `usage_type` identifies the line. Instance types also have their `vcpu` and `memory_gb`.
+# in which `usage_type` and `operation` identify the line.
+# Instance types also have their `vcpu` and `memory_gb`.
 region: us-east-1
 sources:
   # What `make prices` read: by `offer`, below this address.
@@ -35,19 +36,24 @@ prices:
   c7i.xlarge:
     {usd: 0.1785, unit: hour, vcpu: 4, memory_gb: 8, source: ec2_types, date: 2026-02-09,
      offer: AmazonEC2, usage_type: "BoxUsage:c7i.xlarge", operation: RunInstances}
-  disk: {usd: 0.08, unit: GB-month, source: ec2, date: 2026-09-09, offer: AmazonEC2, sku: JG3KUJMBRGHV3N8G}
-  snapshot: {usd: 0.05, unit: GB-month, source: ec2, date: 2026-09-01, offer: AmazonEC2, sku: 7U7TWP44UP36AT3R}
-  s3: {usd: 0.023, unit: GB-month, source: s3, date: 2026-08-31, offer: AmazonS3, sku: WP9ANXZGBYYSGJEA}
+  disk: {usd: 0.08, unit: GB-month, source: ec2, date: 2026-09-09, offer: AmazonEC2, usage_type: "EBS:VolumeUsage.gp3"}
+  snapshot:
+    {usd: 0.05, unit: GB-month, source: ec2, date: 2026-09-01,
+     offer: AmazonEC2, usage_type: "EBS:SnapshotUsage"}
+  s3: {usd: 0.023, unit: GB-month, source: s3, date: 2026-08-31, offer: AmazonS3, usage_type: TimedStorage-ByteHrs}
   # For each direction.
   between_zones:
-    {usd: 0.01, unit: GB, source: transfer, date: 2026-08-31, offer: AWSDataTransfer, sku: PNUBVW4CPC8XA46W}
+    {usd: 0.01, unit: GB, source: transfer, date: 2026-08-31,
+     offer: AWSDataTransfer, usage_type: DataTransfer-Regional-Bytes}
 
   # What both need.
   public_address:
     {usd: 0.005, unit: hour, source: vpc, date: 2026-09-11,
-     offer: AmazonVPC, usage_type: "USE1-PublicIPv4:InUseAddress"}
-  nat_gateway: {usd: 0.045, unit: hour, source: ec2, date: 2026-09-09, offer: AmazonEC2, sku: M2YSHUBETB3JX4M4}
-  to_internet: {usd: 0.09, unit: GB, source: transfer, date: 2026-08-31, offer: AWSDataTransfer, sku: HQEH3ZWJVT46JHRG}
+     offer: AmazonVPC, usage_type: "PublicIPv4:InUseAddress"}
+  nat_gateway: {usd: 0.045, unit: hour, source: ec2, date: 2026-09-09, offer: AmazonEC2, usage_type: NatGateway-Hours}
+  to_internet:
+    {usd: 0.09, unit: GB, source: transfer, date: 2026-08-31,
+     offer: AWSDataTransfer, usage_type: DataTransfer-Out-Bytes}
 
   # What is managed.
   alb:
@@ -56,17 +62,19 @@ prices:
   alb_lcu:
     {usd: 0.008, unit: LCU-hour, source: elb, date: 2026-09-11,
      offer: AWSELB, usage_type: LCUUsage, operation: "LoadBalancing:Application"}
-  waf_acl: {usd: 5.00, unit: month, source: waf, date: 2026-09-14, offer: awswaf, usage_type: USE1-WebACLV2}
-  waf_rule: {usd: 1.00, unit: month, source: waf, date: 2026-09-14, offer: awswaf, usage_type: USE1-RuleV2}
+  waf_acl: {usd: 5.00, unit: month, source: waf, date: 2026-09-14, offer: awswaf, usage_type: WebACLV2}
+  waf_rule: {usd: 1.00, unit: month, source: waf, date: 2026-09-14, offer: awswaf, usage_type: RuleV2}
   waf_requests:
-    {usd: 0.60, unit: million, source: waf, date: 2026-01-07, offer: awswaf, usage_type: USE1-RequestV2-Tier1}
+    {usd: 0.60, unit: million, source: waf, date: 2026-01-07, offer: awswaf, usage_type: RequestV2-Tier1}
   fargate_cpu:
     {usd: 0.04048, unit: vCPU-hour, source: ecs, date: 2026-09-11,
-     offer: AmazonECS, usage_type: "USE1-Fargate-vCPU-Hours:perCPU"}
+     offer: AmazonECS, usage_type: "Fargate-vCPU-Hours:perCPU"}
   fargate_memory:
     {usd: 0.004445, unit: GB-hour, source: ecs, date: 2026-09-11,
-     offer: AmazonECS, usage_type: USE1-Fargate-GB-Hours}
-  aurora_r6g_large: {usd: 0.26, unit: hour, source: rds, date: 2026-03-18, offer: AmazonRDS, sku: 4U9P9G87PY8QVQH5}
+     offer: AmazonECS, usage_type: Fargate-GB-Hours}
+  aurora_r6g_large:
+    {usd: 0.26, unit: hour, source: rds, date: 2026-03-18,
+     offer: AmazonRDS, usage_type: "InstanceUsage:db.r6g.large", operation: "CreateDBInstance:0021"}
   aurora_storage:
     {usd: 0.10, unit: GB-month, source: rds, date: 2026-07-28, offer: AmazonRDS, usage_type: "Aurora:StorageUsage"}
   aurora_io:
@@ -75,18 +83,20 @@ prices:
     {usd: 0.0256, unit: hour, source: elasticache, date: 2026-09-08,
      offer: AmazonElastiCache, usage_type: "NodeUsage:cache.t4g.small", operation: "CreateCacheCluster:Valkey"}
   sqs_requests:
-    {usd: 0.40, unit: million, source: sqs, date: 2026-09-11, offer: AWSQueueService, usage_type: Requests-RBP}
+    {usd: 0.40, unit: million, source: sqs, date: 2026-09-11,
+     offer: AWSQueueService, usage_type: [Requests-RBP, Requests-Tier1]}
   cloudwatch_metric:
     {usd: 0.30, unit: metric-month, source: cloudwatch, date: 2026-08-31,
-     offer: AmazonCloudWatch, sku: KG586CTNGQ4VRZKZ}
+     offer: AmazonCloudWatch, usage_type: "CW:MetricMonitorUsage"}
   cloudwatch_alarm:
-    {usd: 0.10, unit: alarm-month, source: cloudwatch, date: 2026-08-31, offer: AmazonCloudWatch, sku: EVETVUGEN3MUTMXM}
+    {usd: 0.10, unit: alarm-month, source: cloudwatch, date: 2026-08-31,
+     offer: AmazonCloudWatch, usage_type: "CW:AlarmMonitorUsage"}
   cloudwatch_logs:
     {usd: 0.50, unit: GB, source: cloudwatch_logs, date: 2026-09-15,
-     offer: AmazonCloudWatch, usage_type: USE1-DataProcessing-Bytes, operation: PutLogEvents}
+     offer: AmazonCloudWatch, usage_type: DataProcessing-Bytes, operation: PutLogEvents}
   cloudwatch_logs_kept:
     {usd: 0.03, unit: GB-month, source: cloudwatch_logs, date: 2026-09-15,
-     offer: AmazonCloudWatch, usage_type: USE1-TimedStorage-ByteHrs}
+     offer: AmazonCloudWatch, usage_type: TimedStorage-ByteHrs}
 
 # One server in EUR per month, without taxes: for each size the cheapest x86 type that is not burstable and shares no
 # cores. `make prices` does not update these.

@@ -20,7 +20,7 @@ ABOUT = (
 )
 HEADER = (
     '"SKU","OfferTermCode","RateCode","TermType","PriceDescription","EffectiveDate","StartingRange","EndingRange","Unit",'
-    '"PricePerUnit","Currency","Product Family","usageType","operation"\n'
+    '"PricePerUnit","Currency","Product Family","usageType","operation","Location Type"\n'
 )
 
 
@@ -28,7 +28,7 @@ def line(sku: str, usd: str, usage_type: str, operation: str = "", *, term: str 
     """Return a line of a price list."""
     return (
         f'"{sku}","T","R","{term}","words","2026-11-01","{start}","Inf","Hrs",'
-        f'"{usd}","USD","F","{usage_type}","{operation}"\n'
+        f'"{usd}","USD","F","{usage_type}","{operation}","AWS Region"\n'
     )
 
 
@@ -39,7 +39,7 @@ def test_each_price_has_a_source_and_its_day(name: str) -> None:
     assert entry["usd"] > 0
     assert entry["unit"]
     assert entry["offer"]
-    assert "sku" in entry or "usage_type" in entry
+    assert not prices.PREFIX.match(entry["usage_type"][0] if name == "sqs_requests" else entry["usage_type"])
     assert entry["source"].startswith("https://")
     assert datetime.date(2026, 1, 1) <= entry["date"] <= datetime.datetime.now(datetime.UTC).date()
 
@@ -55,7 +55,7 @@ def served(tmp_path: Path) -> Iterator[tuple[Path, str]]:
 
 
 def test_prices_are_read_anew_from_the_list_and_keep_their_place(served: tuple[Path, str], tmp_path: Path) -> None:
-    """Prices are found by SKU, or by usage type and operation.
+    """Prices are found by usage type and operation.
 
     If a price falls with the quantity, the first step that is not free counts. Prices of single items are converted to
     prices for a million.
@@ -66,10 +66,11 @@ def test_prices_are_read_anew_from_the_list_and_keep_their_place(served: tuple[P
         "---\n# words\nregion: us-east-1\nsources: {x: https://example.com/, list: https://example.com/list}\nprices:\n"
         "  t3.small:\n    {usd: 1.5, unit: hour, source: x, date: 2026-01-01,\n"
         '     offer: AmazonEC2, usage_type: "BoxUsage:t3.small", operation: RunInstances}\n'
-        "  disk: {usd: 1, unit: GB-month, source: x, date: 2026-01-01, offer: AmazonEC2, sku: AAA}\n"
-        "  gone: {usd: 7, unit: hour, source: x, date: 2026-01-01, offer: AmazonEC2, sku: GONE}\n"
+        "  disk: {usd: 1, unit: GB-month, source: x, date: 2026-01-01, offer: AmazonEC2,"
+        " usage_type: EBS:VolumeUsage.gp3}\n"
+        "  gone: {usd: 7, unit: hour, source: x, date: 2026-01-01, offer: AmazonEC2, usage_type: GONE}\n"
         "  piece: {usd: 9, unit: million, source: x, date: 2026-01-01, offer: AmazonRDS, usage_type: Piece}\n"
-        "  away: {usd: 5, unit: hour, source: x, date: 2026-01-01, offer: AmazonVPC, sku: AWAY}\n"
+        "  away: {usd: 5, unit: hour, source: x, date: 2026-01-01, offer: AmazonVPC, usage_type: AWAY}\n"
     )
     lists = {
         "AmazonEC2": line("B", "0.0208000000", "BoxUsage:t3.small", "RunInstances")
@@ -101,7 +102,56 @@ def test_prices_are_read_anew_from_the_list_and_keep_their_place(served: tuple[P
     assert table.read_text().startswith("---\n# words\n")
 
 
-def test_what_is_no_price_list_is_refused() -> None:
-    """Such as the page of somebody who stands between."""
+def found(name: str, *lines: str) -> list[float]:
+    """Return the prices that a list with these lines has for an item."""
+    text = ABOUT + HEADER + "".join(lines)
+    return prices.read_offer(text.splitlines(), {name: prices.Prices().entries[name]})[1][name]
+
+
+@pytest.mark.parametrize("prefix", ["", "USE1-", "EUC1-", "EU-", "APS12-"])
+def test_a_usage_type_is_found_with_the_prefix_of_any_region(prefix: str) -> None:
+    assert found("alb", line("A", "0.027", f"{prefix}LoadBalancerUsage", "LoadBalancing:Application")) == [0.027]
+
+
+@pytest.mark.parametrize("prefix", ["TS-", "EUC1-TS-", "Outposts-", "USE1-BOS1-"])
+def test_other_prefixes_are_other_products(prefix: str) -> None:
+    """A trust store, a rack at the customer's site, and a Local Zone."""
+    assert found("alb", line("A", "0.005", f"{prefix}LoadBalancerUsage", "LoadBalancing:Application")) == []
+
+
+def test_aurora_is_not_another_engine_or_on_outposts() -> None:
+    usage = "EUC1-InstanceUsage:db.r6g.large"
+    aurora, postgres = line("A", "3", usage, "CreateDBInstance:0021"), line("B", "2", usage, "CreateDBInstance:0014")
+    outposts = line("C", "1", usage, "CreateDBInstance:0021").replace("AWS Region", "AWS Outposts")
+    assert found("aurora_r6g_large", postgres, aurora, outposts) == [3]
+
+
+@pytest.mark.parametrize("usage_type", ["Requests-RBP", "EUC1-Requests-Tier1"])
+def test_sqs_has_two_usage_types(usage_type: str) -> None:
+    fifo = line("B", "0.0000005", "EUC1-Requests-FIFO-Tier1")
+    assert found("sqs_requests", line("A", "0.0000004", usage_type), fifo) == [0.4]
+
+
+@pytest.mark.parametrize(
+    ("sku", "usd", "start", "wanted"),
+    [
+        ("B", "0.1", "0", [0.1]),
+        ("B", "0.2", "0", [0.1, 0.2]),
+        ("B", "0.2", "100", [0.1, 0.2]),
+        ("A", "0.2", "0", [0.1, 0.2]),
+        ("A", "0.2", "100", [0.1]),
+    ],
+)
+def test_every_different_price_of_an_item_is_found(sku: str, usd: str, start: str, wanted: list[float]) -> None:
+    """In any order of the lines. A later step of the same SKU is not a second price."""
+    lines = line("A", "0.1", "Aurora:StorageUsage"), line(sku, usd, "Aurora:StorageUsage", start=start)
+    assert found("aurora_storage", *lines) == found("aurora_storage", *reversed(lines)) == wanted
+
+
+@pytest.mark.parametrize(
+    "text", ["<html>,\n", "<html>\n\n", "", HEADER, ABOUT + '"SKU","Unit"\n', ABOUT + HEADER + '"A","T"\n']
+)
+def test_other_text_than_a_price_list_is_refused(text: str) -> None:
+    """Such as the page of a proxy, or a list without its date, its columns or the end of a line."""
     with pytest.raises(ValueError, match="not a price list"):
-        prices.read_offer(["<html>,\n"], {})
+        prices.read_offer(text.splitlines(), {})
