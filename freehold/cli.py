@@ -409,18 +409,33 @@ def _bucket(inventory: str, name: str) -> None:
     ],
 )
 def _cost(inventory: str, requests: float, orders: float, answer_kb: float) -> None:
-    """Compare monthly costs: the inventory on EC2, and managed services of AWS."""
+    """Compare monthly costs: the inventory on EC2, and managed services of AWS. Uses the prices of its region."""
     from freehold import cost
 
     cost.show(inventory, cost.Load(requests, orders, answer_kb))
 
 
-@freehold.command("prices", panel=OPERATE, works_on="", params=[ANY_INVENTORY])
-def _prices() -> int:
-    """Update the prices from the AWS price list."""
+@freehold.command(
+    "prices",
+    panel=OPERATE,
+    works_on="",
+    params=[
+        # Without a default, the command also works outside a project.
+        Option(
+            ["--inventory"],
+            envvar="INVENTORY",
+            type=INVENTORY.type,
+            example="production",
+            help="Inventory whose `fleet_aws_region` to download. Without one, the region is us-east-1.",
+        ),
+    ],
+)
+def _prices(inventory: str | None) -> int:
+    """Download the prices of an inventory's region from the AWS price list. They are stored in the cache folder."""
     from freehold import prices
 
-    return 0 if prices.refresh() else 1
+    region = prices.region_of(inventory) if inventory else prices.DEFAULT_REGION
+    return 0 if prices.refresh(region) else 1
 
 
 @freehold.command(

@@ -1,7 +1,7 @@
 """`make cost`: compare what an inventory's hosts would cost per month on AWS with the managed services they replace.
 
-Prices, with their sources and dates, are in prices.yml. An item without a price there is listed as not counted, never
-estimated.
+Prices are those of the inventory's region. The bill names each item that has the price of another region. An item
+without any price is listed as not counted, never estimated.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from typing import Any
 from freehold import paths, playbooks
 from freehold.command import hint
 from freehold.playbooks import InventoryError
-from freehold.prices import FILE, MILLION, Item, Prices
+from freehold.prices import DEFAULT_REGION, FILE, MILLION, Item, Prices, declared, region_of
 from freehold.progress import console
 
 TIERS = ("edge", "ops", "data", "app", "replica", "shard", "broker")
@@ -110,18 +110,15 @@ class Host:
         return 1 / len(SHARING.intersection(self.tiers)) if "app" in self.tiers else 0
 
 
-def hosts(inventory: str) -> list[Host]:
+def hosts(inventory: str, prices: Prices) -> list[Host]:
     """Return the hosts that the inventory declares, with as many app hosts as Amazon's group has at least.
 
     Raises InventoryError where one cannot be priced.
     """
-    # What the account has now would need credentials.
-    asks_amazon = any(paths.inventory(inventory).glob("*.aws_ec2.yml"))
-    declared = f"{inventory}/hosts.yml" if asks_amazon else inventory
     asked = playbooks.variables(
-        *(declared, "all", "group_names", "zone", "fleet_tier", "aws_instance_type", "fleet_volumes", "fleet_aws_app"),
+        *(declared(inventory), "all", "group_names", "zone", "fleet_tier", "aws_instance_type", "fleet_volumes"),
         *("memory_mb", "cpus", "fleet_aws_disk_gb", "fleet_aws_nat_gateways", "fleet_aws_controller"),
-        "fleet_aws_snapshot_days",
+        *("fleet_aws_app", "fleet_aws_snapshot_days"),
     )
     common = next(iter(asked.values()))
     found = []
@@ -133,29 +130,29 @@ def hosts(inventory: str) -> list[Host]:
         disk_gb = float(said.get("fleet_aws_disk_gb") or max(SIZES[tier].disk_gb for tier in tiers)) + volumes
         instance_type = said["aws_instance_type"]
         if not instance_type and len(tiers) > 1:
-            instance_type = _smallest(int(said["memory_mb"]), float(said["cpus"] or 1))
-        host = _host(name, " ".join(tiers), said["zone"], instance_type, disk_gb)
+            instance_type = _smallest(prices, int(said["memory_mb"]), float(said["cpus"] or 1))
+        host = _host(name, " ".join(tiers), said["zone"], instance_type, disk_gb, prices=prices)
         found.append(replace(host, snapshot_gb=volumes if said.get("fleet_aws_snapshot_days") else 0))
     if group := common["fleet_aws_app"]:
         zones = itertools.cycle(sorted({host.zone for host in found}))
         found += [
-            _host(f"app{number + 1}", "app", next(zones), group["instance_type"], group["disk_gb"])
+            _host(f"app{number + 1}", "app", next(zones), group["instance_type"], group["disk_gb"], prices=prices)
             for number in range(group["min"])
         ]
     if given := common.get("fleet_aws_controller"):
         size = given.get("instance_type", "t3.medium"), given.get("disk_gb", 30)
-        found.append(_host(CONTROLLER, CONTROLLER, given["zone"], *size))
+        found.append(_host(CONTROLLER, CONTROLLER, given["zone"], *size, prices=prices))
     has_gateways = common.get("fleet_aws_nat_gateways") is not False
     return [replace(host, is_behind_gateway=has_gateways and "edge" not in host.tiers) for host in found]
 
 
-def _smallest(memory_mb: int, cpus: float) -> str:
+def _smallest(prices: Prices, memory_mb: int, cpus: float) -> str:
     """Return the cheapest instance type for a host that several tiers share; the largest one if none is enough.
 
     Types with CPU credits are too slow for such a host.
     """
     steady = {SIZES[tier].instance_type for tier in SHARING}
-    types = {name: entry for name, entry in Prices().entries.items() if name in steady}
+    types = {name: entry for name, entry in prices.entries.items() if name in steady}
     enough = {
         name: entry for name, entry in types.items() if entry["memory_gb"] * 1024 >= memory_mb and entry["vcpu"] >= cpus
     }
@@ -164,14 +161,14 @@ def _smallest(memory_mb: int, cpus: float) -> str:
     return max(types, key=lambda name: float(types[name]["memory_gb"]))
 
 
-def _host(name: str, tier: str, zone: str, instance_type: str, disk_gb: float) -> Host:
+def _host(name: str, tier: str, zone: str, instance_type: str, disk_gb: float, *, prices: Prices) -> Host:
     """Return a host with what its type has; raises InventoryError where that has no price."""
-    types = {name: entry for name, entry in Prices().entries.items() if "vcpu" in entry}
+    types = {name: entry for name, entry in prices.entries.items() if "vcpu" in entry}
     instance_type = instance_type or SIZES[tier].instance_type
     if instance_type not in types:
         raise InventoryError(
             f"aws_instance_type of {name}: {instance_type} has no price in {paths.short(FILE)}; "
-            f"add its price there, or use one of {', '.join(types)}."
+            f"add it there to `items` and `regions`, or use one of {', '.join(types)}."
         )
     shape = types[instance_type]
     return Host(name, tier, instance_type, shape["vcpu"], shape["memory_gb"], disk_gb, zone)
@@ -233,19 +230,19 @@ def managed(machines: list[Host], load: Load) -> Iterator[Item]:
     yield Item("responses to users", "to_internet", load.gb)
 
 
-def totals(machines: list[Host], load: Load) -> tuple[float, float, float]:
+def totals(machines: list[Host], load: Load, prices: Prices) -> tuple[float, float, float]:
     """Return the USD of the hosts, of the managed services without a WAF, and of the same with one."""
-    prices, items = Prices(), list(managed(machines, load))
+    items = list(managed(machines, load))
     without = [item for item in items if not item.price.startswith("waf_")]
     return sum(map(prices.cost, own(machines, load))), sum(map(prices.cost, without)), sum(map(prices.cost, items))
 
 
-def _compare(machines: list[Host], load: Load) -> None:
+def _compare(machines: list[Host], load: Load, prices: Prices) -> None:
     """Print the totals at several loads. They differ so much that a single ratio would mislead."""
     _say(f"\n{'requests/s':>12} {'EC2':>10} {'managed':>10} {'with WAF':>10}")
     ratios = []
     for rate in sorted({*RATES, load.requests}):
-        ours, *theirs = totals(machines, replace(load, requests=rate))
+        ours, *theirs = totals(machines, replace(load, requests=rate), prices)
         _say(f"{rate:>12g}" + "".join(f" {usd:>10,.0f}" for usd in (ours, *theirs)))
         ratios += [usd / ours for usd in theirs]
     _say(f"The managed services cost {min(ratios):.1f} to {max(ratios):.1f} times as much. Not included:")
@@ -263,12 +260,22 @@ def _show_rented(rented: dict[str, Any]) -> None:
 
 def show(inventory: str, load: Load) -> None:
     """Print both bills, their totals at other loads, and the prices of rented servers."""
-    prices = Prices()
-    machines = hosts(inventory)
+    region = region_of(inventory)
+    update = hint("prices", inventory=inventory)
+    prices = Prices(region)
+    if not prices.regional:
+        _say(f"Freehold has no prices for {region}, so this bill is for {DEFAULT_REGION}. `{update}` downloads them.")
+        prices = Prices()
+    machines = hosts(inventory, prices)
     bills = {
         f"inventories/{inventory} on EC2": list(own(machines, load)),
         "managed services": list(managed(machines, load)),
     }
+    billed = [item for items in bills.values() for item in items]
+    if foreign := [item.what for item in billed if item.price not in prices.regional]:
+        _say(f"These items have the price of {DEFAULT_REGION}. `{update}` downloads their prices for {region}:")
+        for what in dict.fromkeys(foreign):
+            _say(f"  {what}")
     _say(
         f"USD per month in {prices.region}, on demand, without taxes. Load: {load.requests:g} requests/s on average, "
         f"{load.orders:.0%} of them orders, with responses of {load.answer_kb:g} KB"
@@ -278,19 +285,18 @@ def show(inventory: str, load: Load) -> None:
         for item in items:
             entry = prices.entries[item.price]
             quantity = f"{item.quantity:,.0f} {entry['unit']}"
-            _say(f"  {item.what:<56} {quantity:>20} x {entry['usd']:<8g} {prices.cost(item):>10,.2f}")
+            mark = "" if item.price in prices.regional else f" (price of {entry['region']})"
+            _say(f"  {item.what:<56} {quantity:>20} x {entry['usd']:<8g} {prices.cost(item):>10,.2f}{mark}")
         _say(f"  {'total':<88} {sum(map(prices.cost, items)):>10,.2f}")
-    _compare(machines, load)
+    _compare(machines, load, prices)
     _say(
         "The sizes on both sides are assumptions: the platform was not measured on AWS. "
-        f"To change the size of a host, set its `aws_instance_type`. Other regions than {prices.region} can cost more."
+        "To change the size of a host, set its `aws_instance_type`. For another region, set `fleet_aws_region`."
     )
-    used = {item.price for items in bills.values() for item in items}
-    dates = sorted(prices.entries[name]["date"] for name in used)
-    _say(
-        f"The prices are from {dates[0]} to {dates[-1]}. {paths.short(FILE)} lists their sources. "
-        f"`{hint('prices')}` updates them."
-    )
+    used = [prices.entries[item.price] for item in billed]
+    dates = sorted(entry["date"] for entry in used)
+    files = " and ".join(sorted({str(paths.short(entry["file"])) for entry in used}))
+    _say(f"The prices are from {dates[0]} to {dates[-1]}. Their sources are in {files}. `{update}` updates them.")
     _show_rented(prices.rented)
 
 

@@ -1,9 +1,14 @@
-"""The table of AWS prices, and `make prices`, which updates it from the AWS price list."""
+"""The table of AWS prices by region, and `make prices`, which downloads those of one region from the AWS price list.
+
+Downloads are in the cache folder, because an installed package cannot write to its own files.
+"""
 
 from __future__ import annotations
 
 import csv
 import datetime
+import http.client
+import os
 import re
 import urllib.request
 from collections.abc import Iterable
@@ -14,10 +19,16 @@ from typing import Any
 
 import yaml
 
+from freehold import paths, playbooks
+from freehold.errors import UserError
+from freehold.playbooks import InventoryError
 from freehold.progress import console
 
 FILE = Path(__file__).with_name("prices.yml")
 PRICE_LIST = "https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws"
+# For inventories without a region, and for items without a price in theirs.
+DEFAULT_REGION = "us-east-1"
+REGION = re.compile(r"[a-z]+(-[a-z]+)+-[0-9]+")
 MILLION = 1e6
 # The region in a usage type: EUC1-, EU- for Ireland, often none for us-east-1. Without a digit, TS- is another product.
 PREFIX = re.compile(r"^(?:[A-Z]{2,4}[0-9]+|EU)-")
@@ -34,26 +45,58 @@ class Item:
 
 
 class Prices:
-    """The table of prices."""
+    """The prices for a region."""
 
-    def __init__(self, file: Path = FILE) -> None:
-        self.file = file
+    def __init__(self, region: str = DEFAULT_REGION) -> None:
+        self.region = region
+        self.download = paths.cache_folder() / "prices" / f"{region}.yml"
 
     @cached_property
     def _table(self) -> dict[str, Any]:
-        table: dict[str, Any] = yaml.safe_load(self.file.read_text())
+        table: dict[str, Any] = yaml.safe_load(FILE.read_text())
         return table
 
     @property
-    def region(self) -> str:
-        """Return the region that all prices are of."""
-        return str(self._table["region"])
+    def items(self) -> dict[str, dict[str, Any]]:
+        """Return the `unit` of each item, and what identifies it in the price list."""
+        return dict(self._table["items"])
 
-    @property
+    @cached_property
+    def downloaded(self) -> dict[str, dict[str, Any]]:
+        """Return the prices that `make prices` has stored for the region."""
+        try:
+            return {
+                name: {"usd": float(price["usd"]), "source": price["source"]}
+                | {key: datetime.date.fromisoformat(str(price[key])) for key in ("date", "downloaded")}
+                for name, price in yaml.safe_load(self.download.read_text()).items()
+            }
+        except FileNotFoundError:
+            return {}
+        except (yaml.YAMLError, AttributeError, KeyError, TypeError, ValueError):
+            raise UserError(f"{self.download} is damaged. Delete it, then run the command again.") from None
+
+    @cached_property
+    def regional(self) -> dict[str, dict[str, Any]]:
+        """Return the prices of the region itself. A download counts unless prices.yml has a later price."""
+        table = self._table["regions"].get(self.region, {"prices": {}})
+        found = {
+            name: {**price, "source": table["sources"][price["source"]], "file": FILE}
+            for name, price in table["prices"].items()
+        }
+        for name, price in self.downloaded.items():
+            if name not in found or price["downloaded"] >= found[name]["date"]:
+                found[name] = {**price, "file": self.download}
+        return {
+            name: {**item, **found[name], "region": self.region} for name, item in self.items.items() if name in found
+        }
+
+    @cached_property
     def entries(self) -> dict[str, dict[str, Any]]:
-        """Return each price: `usd`, `unit`, `source` (an address), `date` and, where it stands in the price list."""
-        sources = self._table["sources"]
-        return {name: {**entry, "source": sources[entry["source"]]} for name, entry in self._table["prices"].items()}
+        """Return each item that has a price, with `usd`, `source` (an address), `date`, `file` and `region`.
+
+        `region` is the default one if this region has no price for the item. A bill must show that.
+        """
+        return self.regional if self.region == DEFAULT_REGION else Prices().regional | self.regional
 
     @property
     def rented(self) -> dict[str, Any]:
@@ -65,41 +108,75 @@ class Prices:
         return float(self.entries[item.price]["usd"]) * item.quantity
 
 
-def refresh(base: str = PRICE_LIST, file: Path = FILE) -> bool:
-    """Read all prices from Amazon's price list, and write them down; return whether all were found.
+def declared(inventory: str) -> str:
+    """Return the part of an inventory that Ansible can read without credentials for AWS."""
+    return f"{inventory}/hosts.yml" if any(paths.inventory(inventory).glob("*.aws_ec2.yml")) else inventory
 
-    `base` is where the list is: BASE/OFFER/current/REGION/index.csv, as Amazon documents its bulk files.
-    """
-    prices = Prices(file)
-    wanted = prices.entries
-    text = file.read_text()
-    whole = True
-    for offer in sorted({entry["offer"] for entry in wanted.values()}):
-        address = f"{base}/{offer}/current/{prices.region}/index.csv"
-        asked = {name: entry for name, entry in wanted.items() if entry["offer"] == offer}
+
+def region_of(inventory: str) -> str:
+    """Return the `fleet_aws_region` of an inventory, or the default region if it has none."""
+    hosts = playbooks.variables(declared(inventory), "all", "fleet_aws_region")
+    regions = sorted({str(host["fleet_aws_region"]) for host in hosts.values() if host["fleet_aws_region"]})
+    if len(regions) > 1:
+        raise InventoryError(f"fleet_aws_region must be the same for all hosts (it is {' and '.join(regions)}).")
+    if regions and not REGION.fullmatch(regions[0]):
+        raise InventoryError(f"fleet_aws_region must be an AWS region such as eu-central-1 (it is '{regions[0]}').")
+    return regions[0] if regions else DEFAULT_REGION
+
+
+def refresh(region: str) -> bool:
+    """Download the prices of a region from the AWS price list, and store them; return whether all were found."""
+    prices = Prices(region)
+    old, new = prices.regional, {}
+    today = datetime.datetime.now(datetime.UTC).date()
+    for offer in sorted({item["offer"] for item in prices.items.values()}):
+        address = f"{PRICE_LIST}/{offer}/current/{region}/index.csv"
+        wanted = {name: item for name, item in prices.items.items() if item["offer"] == offer}
+        _say(f"Reading {address}")
         try:
-            with urllib.request.urlopen(address, timeout=60) as answer:  # noqa: S310  (an address of ours)
-                published, found = read_offer((line.decode() for line in answer), asked)
-        except (OSError, ValueError) as error:
-            _say(f"{address}: {error}. Keeping the old prices of {', '.join(sorted(asked))}.")
-            whole = False
+            published, found = _download(address, wanted)
+        except (OSError, ValueError, csv.Error, http.client.HTTPException) as error:
+            _say(f"  {error}. Not updated: {', '.join(wanted)}.")
             continue
-        for name in sorted(asked):
-            if len(found[name]) != 1:
-                whole = False
-                listed = " and ".join(f"{usd:g}" for usd in found[name])
-                problem = f"has different prices, {listed}" if listed else "has no price"
-                _say(f"{name}: {address} {problem}. Keeping the one of {wanted[name]['date']}.")
+        for name, listed in found.items():
+            if len(listed) != 1:
+                different = " and ".join(f"{usd:g}" for usd in listed)
+                problem = f"different prices, {different}" if listed else "no price"
+                _say(f"  {name}: the list has {problem}. Not updated.")
                 continue
-            [usd] = found[name]
-            if usd != wanted[name]["usd"]:
-                _say(f"{name}: {wanted[name]['usd']:g} -> {usd:g}")
-            text = _replaced(text, name, usd, published)
-    file.write_text(text)
-    return whole
+            if name in old and listed[0] != old[name]["usd"]:
+                _say(f"  {name}: {old[name]['usd']:g} -> {listed[0]:g}")
+            new[name] = {"usd": listed[0], "source": address, "date": published, "downloaded": today}
+    if new:
+        _store(prices.download, prices.downloaded | new)
+    _say(f"Updated {len(new)} of {len(prices.items)} prices for {region}" + (f" in {prices.download}." if new else "."))
+    return len(new) == len(prices.items)
 
 
-def read_offer(lines: Iterable[str], wanted: dict[str, dict[str, Any]]) -> tuple[str, dict[str, list[float]]]:
+def _download(address: str, wanted: dict[str, dict[str, Any]]) -> tuple[datetime.date, dict[str, list[float]]]:
+    """Return what `read_offer` finds at an address."""
+    with urllib.request.urlopen(address, timeout=60) as answer:  # noqa: S310  (an address of ours)
+        found = read_offer((line.decode() for line in answer), wanted)
+        # Reading by lines raises no error if the connection ends early.
+        if answer.length:
+            raise ConnectionError("the download was interrupted")
+    return found
+
+
+def _store(file: Path, prices: dict[str, dict[str, Any]]) -> None:
+    """Replace a file of prices in one step."""
+    # Equal dates would become YAML aliases, which are hard to read, if they were dumped together.
+    text = "".join(yaml.safe_dump({name: price}, sort_keys=False) for name, price in prices.items())
+    partial = file.with_suffix(f".{os.getpid()}")
+    try:
+        file.parent.mkdir(parents=True, exist_ok=True)
+        partial.write_text(text)
+        partial.replace(file)
+    except OSError as error:
+        raise UserError(f"Cannot write {file}: {error.strerror}. Set FREEHOLD_CACHE to another folder.") from None
+
+
+def read_offer(lines: Iterable[str], wanted: dict[str, dict[str, Any]]) -> tuple[datetime.date, dict[str, list[float]]]:
     """Return the day on which the price list of an offer was published, and the different prices of each wanted item.
 
     The lines are CSV: first some with one name and one value each, then a header, then one line for each price. If a
@@ -128,7 +205,7 @@ def read_offer(lines: Iterable[str], wanted: dict[str, dict[str, Any]]) -> tuple
             if _is_for(line, item) and (usd := float(line["PricePerUnit"])):
                 usd = round(usd * (MILLION if item["unit"] == "million" else 1), 10)
                 steps[name].setdefault(line["SKU"], []).append((float(line.get("StartingRange") or 0), usd))
-    day = datetime.datetime.fromisoformat(about["Publication Date"]).date().isoformat()
+    day = datetime.datetime.fromisoformat(about["Publication Date"]).date()
     return day, {
         name: sorted({usd for sku in skus.values() for start, usd in sku if start == min(sku)[0]})
         for name, skus in steps.items()
@@ -139,15 +216,6 @@ def _is_for(line: dict[str, str], item: dict[str, Any]) -> bool:
     """Return whether a line of the price list has the usage type of an item, and its operation if it names one."""
     usage_types = item["usage_type"] if isinstance(item["usage_type"], list) else [item["usage_type"]]
     return PREFIX.sub("", line["usageType"]) in usage_types and item.get("operation") in {None, line.get("operation")}
-
-
-def _replaced(text: str, name: str, usd: float, date: str) -> str:
-    """Return the table with another price, its date, and the list as its source; comments and order stay."""
-    price = f"{usd:.10f}".rstrip("0").rstrip(".")
-    entry = re.compile(
-        rf"(^  {re.escape(name)}:\s*\{{usd: )[0-9.]+(,.*?source: )\w+(, date: )[0-9-]+", re.MULTILINE | re.DOTALL
-    )
-    return entry.sub(lambda match: f"{match[1]}{price}{match[2]}list{match[3]}{date}", text, count=1)
 
 
 def _say(text: str) -> None:

@@ -1,102 +1,96 @@
 ---
-# AWS prices in one region, without taxes, commitments and free tiers. Each price was read in a public file
-# that quotes its source. `date` is the day on which that source was published. If no file had a price, it is
-# missing here, and `make cost` lists the item as not counted. `make prices` updates the prices from the AWS price list,
-# in which `usage_type` and `operation` identify the line.
-# Instance types also have their `vcpu` and `memory_gb`.
-region: us-east-1
-sources:
-  # What `make prices` read: by `offer`, below this address.
-  list: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws
-  ec2: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonEC2/current/us-east-1/index.json
-  ec2_types: https://github.com/aws/karpenter-provider-aws/blob/265ee0ba5b8e337dec6b82dde965b03021ccb418/pkg/providers/pricing/zz_generated.pricing_aws.go
-  vpc: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonVPC/20260911124513/us-east-1/index.json
-  transfer: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AWSDataTransfer/20260831121448/us-east-1/index.json
-  elb: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AWSELB/20260911124544/us-east-1/index.json
-  ecs: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonECS/20260911124425/us-east-1/index.csv
-  rds: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonRDS/current/us-east-1/index.json
-  elasticache: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonElastiCache/current/us-east-1/index.json
-  sqs: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AWSQueueService/20260911124607/us-east-1/index.json
-  cloudwatch: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonCloudWatch/20260831092148/us-east-1/index.json
-  cloudwatch_logs: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonCloudWatch/20260915152028/us-east-1/index.json
-  s3: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonS3/20260831092225/us-east-1/index.json
-  waf: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/awswaf/current/us-east-1/index.json
-
-prices:
+# The items of `make cost`. `offer`, `usage_type` and `operation` identify an item in the AWS price list of any region.
+# Usage types have no prefix of a region here. Instance types also have their `vcpu` and `memory_gb`.
+items:
   # What our hosts run on.
   t3.small:
-    {usd: 0.0208, unit: hour, vcpu: 2, memory_gb: 2, source: ec2_types, date: 2026-02-09,
-     offer: AmazonEC2, usage_type: "BoxUsage:t3.small", operation: RunInstances}
+    {unit: hour, vcpu: 2, memory_gb: 2, offer: AmazonEC2, usage_type: "BoxUsage:t3.small", operation: RunInstances}
   t3.medium:
-    {usd: 0.0416, unit: hour, vcpu: 2, memory_gb: 4, source: ec2_types, date: 2026-02-09,
-     offer: AmazonEC2, usage_type: "BoxUsage:t3.medium", operation: RunInstances}
+    {unit: hour, vcpu: 2, memory_gb: 4, offer: AmazonEC2, usage_type: "BoxUsage:t3.medium", operation: RunInstances}
   c7i.large:
-    {usd: 0.08925, unit: hour, vcpu: 2, memory_gb: 4, source: ec2_types, date: 2026-02-09,
-     offer: AmazonEC2, usage_type: "BoxUsage:c7i.large", operation: RunInstances}
+    {unit: hour, vcpu: 2, memory_gb: 4, offer: AmazonEC2, usage_type: "BoxUsage:c7i.large", operation: RunInstances}
   c7i.xlarge:
-    {usd: 0.1785, unit: hour, vcpu: 4, memory_gb: 8, source: ec2_types, date: 2026-02-09,
-     offer: AmazonEC2, usage_type: "BoxUsage:c7i.xlarge", operation: RunInstances}
-  disk: {usd: 0.08, unit: GB-month, source: ec2, date: 2026-09-09, offer: AmazonEC2, usage_type: "EBS:VolumeUsage.gp3"}
-  snapshot:
-    {usd: 0.05, unit: GB-month, source: ec2, date: 2026-09-01,
-     offer: AmazonEC2, usage_type: "EBS:SnapshotUsage"}
-  s3: {usd: 0.023, unit: GB-month, source: s3, date: 2026-08-31, offer: AmazonS3, usage_type: TimedStorage-ByteHrs}
+    {unit: hour, vcpu: 4, memory_gb: 8, offer: AmazonEC2, usage_type: "BoxUsage:c7i.xlarge", operation: RunInstances}
+  disk: {unit: GB-month, offer: AmazonEC2, usage_type: "EBS:VolumeUsage.gp3"}
+  snapshot: {unit: GB-month, offer: AmazonEC2, usage_type: "EBS:SnapshotUsage"}
+  s3: {unit: GB-month, offer: AmazonS3, usage_type: TimedStorage-ByteHrs}
   # For each direction.
-  between_zones:
-    {usd: 0.01, unit: GB, source: transfer, date: 2026-08-31,
-     offer: AWSDataTransfer, usage_type: DataTransfer-Regional-Bytes}
+  between_zones: {unit: GB, offer: AWSDataTransfer, usage_type: DataTransfer-Regional-Bytes}
 
   # What both need.
-  public_address:
-    {usd: 0.005, unit: hour, source: vpc, date: 2026-09-11,
-     offer: AmazonVPC, usage_type: "PublicIPv4:InUseAddress"}
-  nat_gateway: {usd: 0.045, unit: hour, source: ec2, date: 2026-09-09, offer: AmazonEC2, usage_type: NatGateway-Hours}
-  to_internet:
-    {usd: 0.09, unit: GB, source: transfer, date: 2026-08-31,
-     offer: AWSDataTransfer, usage_type: DataTransfer-Out-Bytes}
+  public_address: {unit: hour, offer: AmazonVPC, usage_type: "PublicIPv4:InUseAddress"}
+  nat_gateway: {unit: hour, offer: AmazonEC2, usage_type: NatGateway-Hours}
+  to_internet: {unit: GB, offer: AWSDataTransfer, usage_type: DataTransfer-Out-Bytes}
 
   # What is managed.
-  alb:
-    {usd: 0.0225, unit: hour, source: elb, date: 2026-09-11,
-     offer: AWSELB, usage_type: LoadBalancerUsage, operation: "LoadBalancing:Application"}
-  alb_lcu:
-    {usd: 0.008, unit: LCU-hour, source: elb, date: 2026-09-11,
-     offer: AWSELB, usage_type: LCUUsage, operation: "LoadBalancing:Application"}
-  waf_acl: {usd: 5.00, unit: month, source: waf, date: 2026-09-14, offer: awswaf, usage_type: WebACLV2}
-  waf_rule: {usd: 1.00, unit: month, source: waf, date: 2026-09-14, offer: awswaf, usage_type: RuleV2}
-  waf_requests:
-    {usd: 0.60, unit: million, source: waf, date: 2026-01-07, offer: awswaf, usage_type: RequestV2-Tier1}
-  fargate_cpu:
-    {usd: 0.04048, unit: vCPU-hour, source: ecs, date: 2026-09-11,
-     offer: AmazonECS, usage_type: "Fargate-vCPU-Hours:perCPU"}
-  fargate_memory:
-    {usd: 0.004445, unit: GB-hour, source: ecs, date: 2026-09-11,
-     offer: AmazonECS, usage_type: Fargate-GB-Hours}
+  alb: {unit: hour, offer: AWSELB, usage_type: LoadBalancerUsage, operation: "LoadBalancing:Application"}
+  alb_lcu: {unit: LCU-hour, offer: AWSELB, usage_type: LCUUsage, operation: "LoadBalancing:Application"}
+  waf_acl: {unit: month, offer: awswaf, usage_type: WebACLV2}
+  waf_rule: {unit: month, offer: awswaf, usage_type: RuleV2}
+  waf_requests: {unit: million, offer: awswaf, usage_type: RequestV2-Tier1}
+  fargate_cpu: {unit: vCPU-hour, offer: AmazonECS, usage_type: "Fargate-vCPU-Hours:perCPU"}
+  fargate_memory: {unit: GB-hour, offer: AmazonECS, usage_type: Fargate-GB-Hours}
   aurora_r6g_large:
-    {usd: 0.26, unit: hour, source: rds, date: 2026-03-18,
-     offer: AmazonRDS, usage_type: "InstanceUsage:db.r6g.large", operation: "CreateDBInstance:0021"}
-  aurora_storage:
-    {usd: 0.10, unit: GB-month, source: rds, date: 2026-07-28, offer: AmazonRDS, usage_type: "Aurora:StorageUsage"}
-  aurora_io:
-    {usd: 0.20, unit: million, source: rds, date: 2026-07-28, offer: AmazonRDS, usage_type: "Aurora:StorageIOUsage"}
+    {unit: hour, offer: AmazonRDS, usage_type: "InstanceUsage:db.r6g.large", operation: "CreateDBInstance:0021"}
+  aurora_storage: {unit: GB-month, offer: AmazonRDS, usage_type: "Aurora:StorageUsage"}
+  aurora_io: {unit: million, offer: AmazonRDS, usage_type: "Aurora:StorageIOUsage"}
   valkey_t4g_small:
-    {usd: 0.0256, unit: hour, source: elasticache, date: 2026-09-08,
-     offer: AmazonElastiCache, usage_type: "NodeUsage:cache.t4g.small", operation: "CreateCacheCluster:Valkey"}
-  sqs_requests:
-    {usd: 0.40, unit: million, source: sqs, date: 2026-09-11,
-     offer: AWSQueueService, usage_type: [Requests-RBP, Requests-Tier1]}
-  cloudwatch_metric:
-    {usd: 0.30, unit: metric-month, source: cloudwatch, date: 2026-08-31,
-     offer: AmazonCloudWatch, usage_type: "CW:MetricMonitorUsage"}
-  cloudwatch_alarm:
-    {usd: 0.10, unit: alarm-month, source: cloudwatch, date: 2026-08-31,
-     offer: AmazonCloudWatch, usage_type: "CW:AlarmMonitorUsage"}
-  cloudwatch_logs:
-    {usd: 0.50, unit: GB, source: cloudwatch_logs, date: 2026-09-15,
-     offer: AmazonCloudWatch, usage_type: DataProcessing-Bytes, operation: PutLogEvents}
-  cloudwatch_logs_kept:
-    {usd: 0.03, unit: GB-month, source: cloudwatch_logs, date: 2026-09-15,
-     offer: AmazonCloudWatch, usage_type: TimedStorage-ByteHrs}
+    {unit: hour, offer: AmazonElastiCache, usage_type: "NodeUsage:cache.t4g.small",
+     operation: "CreateCacheCluster:Valkey"}
+  # The usage type differs by region.
+  sqs_requests: {unit: million, offer: AWSQueueService, usage_type: [Requests-RBP, Requests-Tier1]}
+  cloudwatch_metric: {unit: metric-month, offer: AmazonCloudWatch, usage_type: "CW:MetricMonitorUsage"}
+  cloudwatch_alarm: {unit: alarm-month, offer: AmazonCloudWatch, usage_type: "CW:AlarmMonitorUsage"}
+  cloudwatch_logs: {unit: GB, offer: AmazonCloudWatch, usage_type: DataProcessing-Bytes, operation: PutLogEvents}
+  cloudwatch_logs_kept: {unit: GB-month, offer: AmazonCloudWatch, usage_type: TimedStorage-ByteHrs}
+
+# AWS prices without taxes, commitments and free tiers. Each price was read in a public file that quotes its source.
+# `date` is the day on which that source was published. If no file had a price for a region, it is missing here, and
+# `make cost` uses and marks the one of us-east-1. `make prices` downloads current prices to the cache folder.
+regions:
+  us-east-1:
+    sources:
+      ec2: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonEC2/current/us-east-1/index.json
+      ec2_types: https://github.com/aws/karpenter-provider-aws/blob/265ee0ba5b8e337dec6b82dde965b03021ccb418/pkg/providers/pricing/zz_generated.pricing_aws.go
+      vpc: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonVPC/20260911124513/us-east-1/index.json
+      transfer: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AWSDataTransfer/20260831121448/us-east-1/index.json
+      elb: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AWSELB/20260911124544/us-east-1/index.json
+      ecs: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonECS/20260911124425/us-east-1/index.csv
+      rds: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonRDS/current/us-east-1/index.json
+      elasticache: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonElastiCache/current/us-east-1/index.json
+      sqs: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AWSQueueService/20260911124607/us-east-1/index.json
+      cloudwatch: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonCloudWatch/20260831092148/us-east-1/index.json
+      cloudwatch_logs: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonCloudWatch/20260915152028/us-east-1/index.json
+      s3: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonS3/20260831092225/us-east-1/index.json
+      waf: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/awswaf/current/us-east-1/index.json
+    prices:
+      t3.small: {usd: 0.0208, source: ec2_types, date: 2026-02-09}
+      t3.medium: {usd: 0.0416, source: ec2_types, date: 2026-02-09}
+      c7i.large: {usd: 0.08925, source: ec2_types, date: 2026-02-09}
+      c7i.xlarge: {usd: 0.1785, source: ec2_types, date: 2026-02-09}
+      disk: {usd: 0.08, source: ec2, date: 2026-09-09}
+      snapshot: {usd: 0.05, source: ec2, date: 2026-09-01}
+      s3: {usd: 0.023, source: s3, date: 2026-08-31}
+      between_zones: {usd: 0.01, source: transfer, date: 2026-08-31}
+      public_address: {usd: 0.005, source: vpc, date: 2026-09-11}
+      nat_gateway: {usd: 0.045, source: ec2, date: 2026-09-09}
+      to_internet: {usd: 0.09, source: transfer, date: 2026-08-31}
+      alb: {usd: 0.0225, source: elb, date: 2026-09-11}
+      alb_lcu: {usd: 0.008, source: elb, date: 2026-09-11}
+      waf_acl: {usd: 5.00, source: waf, date: 2026-09-14}
+      waf_rule: {usd: 1.00, source: waf, date: 2026-09-14}
+      waf_requests: {usd: 0.60, source: waf, date: 2026-01-07}
+      fargate_cpu: {usd: 0.04048, source: ecs, date: 2026-09-11}
+      fargate_memory: {usd: 0.004445, source: ecs, date: 2026-09-11}
+      aurora_r6g_large: {usd: 0.26, source: rds, date: 2026-03-18}
+      aurora_storage: {usd: 0.10, source: rds, date: 2026-07-28}
+      aurora_io: {usd: 0.20, source: rds, date: 2026-07-28}
+      valkey_t4g_small: {usd: 0.0256, source: elasticache, date: 2026-09-08}
+      sqs_requests: {usd: 0.40, source: sqs, date: 2026-09-11}
+      cloudwatch_metric: {usd: 0.30, source: cloudwatch, date: 2026-08-31}
+      cloudwatch_alarm: {usd: 0.10, source: cloudwatch, date: 2026-08-31}
+      cloudwatch_logs: {usd: 0.50, source: cloudwatch_logs, date: 2026-09-15}
+      cloudwatch_logs_kept: {usd: 0.03, source: cloudwatch_logs, date: 2026-09-15}
 
 # One server in EUR per month, without taxes: for each size the cheapest x86 type that is not burstable and shares no
 # cores. `make prices` does not update these.

@@ -39,7 +39,7 @@ FIRST_RELEASE: dict[str, dict[str, Any]] = {
     "logs --te 'a  \"b\"' --li=5": LOGS | {"text": 'a  "b"', "lines": 5},
     "cost --requests 1e3 --orders .5 --answer-kb 0": COST | {"requests": 1000, "orders": 0.5, "answer_kb": 0},
     "cost --req 9": COST | {"requests": 9},
-    "prices --inventory lab": {},
+    "prices --inventory lab": {"inventory": "lab"},
     "test --role '' lint app": {"tiers": ("lint", "app"), "role": ""},
     "test roles --role etcd": {"tiers": ("roles",), "role": "etcd"},
 }

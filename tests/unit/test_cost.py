@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import collections
+import datetime
 from collections.abc import Callable, Iterator
+from pathlib import Path
 
 import pytest
+import yaml
 
 from freehold import cost, playbooks
 from freehold.prices import Item, Prices
@@ -19,6 +22,28 @@ HOSTS = [
 ]
 Bill = Callable[[list[cost.Host], cost.Load], Iterator[Item]]
 BILLS: list[Bill] = [cost.own, cost.managed]
+
+
+@pytest.fixture(autouse=True)
+def cache(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Hide the prices that the user has downloaded."""
+    monkeypatch.setenv("FREEHOLD_CACHE", str(tmp_path / "cache"))
+
+
+def shown(region: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> str:
+    """Return what the command prints for HOSTS in a region."""
+    monkeypatch.setattr(cost, "hosts", lambda *_: HOSTS)
+    monkeypatch.setattr(cost, "region_of", lambda _: region)
+    cost.show("shop", cost.Load())
+    return capsys.readouterr().out
+
+
+def download(region: str, names: set[str]) -> None:
+    """Store a price of 7 USD for each of these items, as `make prices` does."""
+    day = datetime.date(2026, 12, 1)
+    file = Prices(region).download
+    file.parent.mkdir(parents=True)
+    file.write_text(yaml.safe_dump({name: {"usd": 7, "source": "x", "date": day, "downloaded": day} for name in names}))
 
 
 @pytest.mark.parametrize("bill", BILLS)
@@ -61,18 +86,16 @@ def test_traffic_between_zones_and_backups_are_on_the_bill_of_the_hosts() -> Non
 def test_the_comparison_is_a_range_over_loads_with_and_without_a_waf(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    small, busy = (cost.totals(HOSTS, cost.Load(requests=rate)) for rate in (50, 500))
+    small, busy = (cost.totals(HOSTS, cost.Load(requests=rate), Prices()) for rate in (50, 500))
     assert busy[2] - busy[1] == pytest.approx(5 + 6 + 1314 * 0.6)
-    monkeypatch.setattr(cost, "hosts", lambda _: HOSTS)
-    cost.show("any", cost.Load())
-    printed = capsys.readouterr().out
+    printed = shown("us-east-1", monkeypatch, capsys)
     assert f"cost {small[1] / small[0]:.1f} to {busy[2] / busy[0]:.1f} times as much" in printed
     assert "CCX13  129" in printed
 
 
 def test_the_options_of_an_inventory_on_aws_are_on_its_bill() -> None:
     """The controller, public addresses instead of gateways, snapshots, and its own sizes of disks."""
-    quantities = {item.price: item.quantity for item in cost.own(cost.hosts("aws-three"), cost.Load())}
+    quantities = {item.price: item.quantity for item in cost.own(cost.hosts("aws-three", Prices()), cost.Load())}
     assert (quantities["t3.medium"], quantities["public_address"]) == (730, 5 * 730)
     assert (quantities["disk"], quantities["snapshot"]) == (3 * (30 + 40) + 30, 3 * 40)
     assert "nat_gateway" not in quantities
@@ -100,13 +123,47 @@ def test_a_type_without_a_price_is_refused_in_words(monkeypatch: pytest.MonkeyPa
     with pytest.raises(
         playbooks.InventoryError, match=r"aws_instance_type of app1: u-24tb1.metal has no price.*t3.small"
     ):
-        cost.hosts("any")
+        cost.hosts("any", Prices())
 
 
 def test_amazons_inventory_has_a_price_before_anything_is_made_there(monkeypatch: pytest.MonkeyPatch) -> None:
     """Without credentials; of app hosts, which are a group's, the fewest that it has."""
     for name in ("AWS_PROFILE", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"):
         monkeypatch.delenv(name, raising=False)
-    found = cost.hosts("aws")
+    found = cost.hosts("aws", Prices())
     assert collections.Counter(host.tier for host in found) == {"edge": 2, "ops": 2, "data": 3, "app": 2}
     assert {host.tier for host in found if not host.is_behind_gateway} == {"edge"}
+
+
+def test_a_bill_has_the_prices_of_its_region(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    download("eu-west-3", set(Prices().entries))
+    printed = shown("eu-west-3", monkeypatch, capsys)
+    assert printed.startswith("USD per month in eu-west-3,")
+    assert "us-east-1" not in printed
+    assert "eu-west-3.yml" in printed
+    total = 7 * sum(item.quantity for item in cost.own(HOSTS, cost.Load()))
+    assert f" {total:,.2f}\n" in printed
+    assert f" {total:,.0f} " in printed  # in the comparison
+
+
+def test_a_region_without_prices_is_reported_first(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    first, second, *_ = shown("eu-west-3", monkeypatch, capsys).splitlines()
+    assert first.startswith("Freehold has no prices for eu-west-3")
+    assert "`make prices INVENTORY=shop`" in first
+    assert second.startswith("USD per month in us-east-1,")
+
+
+def test_each_price_of_another_region_is_named(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """At the top and in its line. HOSTS have no snapshots, so their price does not matter."""
+    download("eu-west-3", set(Prices().entries) - {"disk", "snapshot"})
+    lines = shown("eu-west-3", monkeypatch, capsys).splitlines()
+    assert "`make prices INVENTORY=shop`" in lines[0]
+    assert lines[1] == "  disks"
+    assert lines[2].startswith("USD per month in eu-west-3,")
+    assert [line.split()[0] for line in lines if line.endswith("(price of us-east-1)")] == ["disks"]
