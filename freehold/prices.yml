@@ -92,6 +92,51 @@ regions:
       cloudwatch_logs: {usd: 0.50, source: cloudwatch_logs, date: 2026-09-15}
       cloudwatch_logs_kept: {usd: 0.03, source: cloudwatch_logs, date: 2026-09-15}
 
+  eu-central-1:
+    sources:
+      ec2: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonEC2/current/eu-central-1/index.csv
+      ec2_c7i: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonEC2/20260925174521/eu-central-1/index.csv
+      ec2_nat: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonEC2/20261104210305/eu-central-1/index.json
+      vpc: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonVPC/current/eu-central-1/index.csv
+      transfer: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AWSDataTransfer/current/eu-central-1/index.csv
+      elb: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AWSELB/20261102102527/eu-central-1/index.json
+      ecs: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonECS/20261019224317/eu-central-1/index.json
+      rds: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonRDS/current/eu-central-1/index.csv
+      elasticache: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonElastiCache/current/eu-central-1/index.json
+      sqs: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AWSQueueService/current/eu-central-1/index.json
+      cloudwatch: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonCloudWatch/20261104213532/eu-central-1/index.json
+      cloudwatch_logs: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonCloudWatch/current/eu-central-1/index.json
+      s3: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/AmazonS3/current/eu-central-1/index.csv
+      waf: https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws/awswaf/current/eu-central-1/index.json
+      ec2_page: https://b0.p.awsstatic.com/pricing/2.0/meteredUnitMaps/ec2/USD/current/ec2-ondemand-without-sec-sel/EU%20(Frankfurt)/Linux/index.json
+    prices:
+      t3.small: {usd: 0.024, source: ec2, date: 2026-11-24}
+      t3.medium: {usd: 0.048, source: ec2, date: 2026-11-24}
+      c7i.large: {usd: 0.10185, source: ec2_page, date: 2026-10-27}
+      c7i.xlarge: {usd: 0.2037, source: ec2_c7i, date: 2026-09-25}
+      disk: {usd: 0.0952, source: ec2, date: 2026-11-24}
+      snapshot: {usd: 0.054, source: ec2, date: 2026-11-24}
+      s3: {usd: 0.0245, source: s3, date: 2026-11-25}
+      between_zones: {usd: 0.01, source: transfer, date: 2026-11-19}
+      public_address: {usd: 0.005, source: vpc, date: 2026-11-25}
+      nat_gateway: {usd: 0.052, source: ec2_nat, date: 2026-11-04}
+      to_internet: {usd: 0.09, source: transfer, date: 2026-11-19}
+      alb: {usd: 0.027, source: elb, date: 2026-11-02}
+      alb_lcu: {usd: 0.008, source: elb, date: 2026-11-02}
+      waf_acl: {usd: 5.00, source: waf, date: 2026-09-14}
+      waf_rule: {usd: 1.00, source: waf, date: 2026-09-14}
+      waf_requests: {usd: 0.60, source: waf, date: 2026-09-14}
+      fargate_cpu: {usd: 0.04656, source: ecs, date: 2026-10-19}
+      fargate_memory: {usd: 0.00511, source: ecs, date: 2026-10-19}
+      aurora_storage: {usd: 0.119, source: rds, date: 2026-10-08} # the day on which it was read
+      aurora_io: {usd: 0.22, source: rds, date: 2026-10-08} # the day on which it was read
+      valkey_t4g_small: {usd: 0.0288, source: elasticache, date: 2026-10-25} # the day on which it was read
+      sqs_requests: {usd: 0.40, source: sqs, date: 2026-09-11} # the day on which it was read
+      cloudwatch_metric: {usd: 0.30, source: cloudwatch, date: 2026-11-04}
+      cloudwatch_alarm: {usd: 0.10, source: cloudwatch, date: 2026-11-04}
+      cloudwatch_logs: {usd: 0.63, source: cloudwatch, date: 2026-11-04}
+      cloudwatch_logs_kept: {usd: 0.0324, source: cloudwatch_logs, date: 2026-10-07}
+
 # One server in EUR per month, without taxes: for each size the cheapest x86 type that is not burstable and shares no
 # cores. `make prices` does not update these.
 rented:

@@ -11,7 +11,7 @@ import pytest
 import yaml
 
 from freehold import cost, playbooks
-from freehold.prices import Item, Prices
+from freehold.prices import Item, Prices, region_of
 
 HOSTS = [
     cost.Host("edge1", "edge", "t3.small", 2, 2, 16, "a"),
@@ -167,3 +167,11 @@ def test_each_price_of_another_region_is_named(
     assert lines[1] == "  disks"
     assert lines[2].startswith("USD per month in eu-west-3,")
     assert [line.split()[0] for line in lines if line.endswith("(price of us-east-1)")] == ["disks"]
+
+
+@pytest.mark.parametrize("template", ["aws", "aws-three"])
+def test_the_hosts_of_a_template_are_priced_in_its_region(template: str) -> None:
+    """Without a download. Of the managed services, only the Aurora instance has no price there."""
+    prices = Prices(region_of(template))
+    assert prices.region == "eu-central-1"
+    assert set(prices.items) - set(prices.regional) == {"aurora_r6g_large"}
