@@ -176,7 +176,8 @@ def _host(name: str, tier: str, zone: str, instance_type: str, disk_gb: float, *
 
 def own(machines: list[Host], load: Load) -> Iterator[Item]:
     """Tell what the inventory costs."""
-    for tier in sorted({host.tier for host in machines}, key=lambda tier: (*TIERS, CONTROLLER).index(tier.split()[0])):
+    tiers = dict.fromkeys(host.tier for host in machines)
+    for tier in sorted(tiers, key=lambda tier: (*TIERS, CONTROLLER).index(tier.split()[0])):
         inside = [host for host in machines if host.tier == tier]
         for kind in sorted({host.instance_type for host in inside}):
             names = [host.name for host in inside if host.instance_type == kind]
