@@ -197,6 +197,12 @@ def test_a_load_balancer_takes_the_place_of_the_elastic_ip(account: Account) -> 
         Tags=[{"Key": "freehold", "Value": NAME}],
     )
     group = made["TargetGroups"][0]["TargetGroupArn"]
+    own = {"VpcId": hosts["node1"]["VpcId"], "CidrBlock": "10.40.128.0/24"}
+    tagged = [{"ResourceType": "subnet", "Tags": [{"Key": "freehold", "Value": NAME}]}]
+    subnet = account.ec2.create_subnet(**own, TagSpecifications=tagged)["Subnet"]["SubnetId"]
+    routing = [{"Name": "tag:Name", "Values": [f"{NAME}-public"]}]
+    (table,) = account.ec2.describe_route_tables(Filters=routing)["RouteTables"]
+    account.ec2.associate_route_table(RouteTableId=table["RouteTableId"], SubnetId=subnet)
     (address,) = account.ec2.describe_addresses(Filters=named)["Addresses"]
     account.ec2.release_address(AllocationId=address["AllocationId"])
     account.ec2.terminate_instances(InstanceIds=[hosts["node2"]["InstanceId"]])
@@ -210,6 +216,8 @@ def test_a_load_balancer_takes_the_place_of_the_elastic_ip(account: Account) -> 
     account.play("ansible/aws.yml", **given)
     assert account.amazon.targets(group) == {account.hosts()[name]["InstanceId"] for name in NODES}
     assert account.ec2.describe_addresses(Filters=named)["Addresses"] == []
+    (table,) = account.ec2.describe_route_tables(Filters=routing)["RouteTables"]
+    assert subnet in [each["SubnetId"] for each in table["Associations"]]
     assert account.play("ansible/aws.yml", **given) == set()
     assert account.play("ansible/validate.yml", **variables(account.folder) | given) == set()
 

@@ -81,6 +81,8 @@
     routes:
       - {dest: 0.0.0.0/0, gateway_id: "{{ __fleet_aws_igw.gateway_id }}"}
     purge_routes: false
+    # Users add the subnets of their load balancer.
+    purge_subnets: false
 
 - name: Create the routes of the private hosts in each zone
   amazon.aws.ec2_vpc_route_table:
@@ -94,6 +96,7 @@
         gateway_id: "{{ __fleet_aws_gateways[item.subnet.id] }}"
     # Routes to networks that are connected to this one belong to their owner.
     purge_routes: false
+    purge_subnets: false
   loop: "{{ __fleet_aws_made.results | selectattr('item.tier', 'eq', 'edge') if fleet_aws_nat_gateways else [] }}"
   loop_control:
     label: "{{ item.item.zone }}"
