@@ -76,8 +76,12 @@ def test_a_client_may_number_its_requests(value: str, expected: bool) -> None:
     assert skips("GET /v1/orders", {"X-Vegeta-Seq": value}) == expected
 
 
+def test_requests_from_a_load_balancer_of_aws_skip_it() -> None:
+    assert skips("GET /v1/orders", {"X-Amzn-Trace-Id": "Root=1-67891233-abcdef012345678912345678"})
+
+
 def test_no_header_hides_an_attack() -> None:
-    names = [*BROWSER, "Host", "Authorization", "If-None-Match", "Idempotency-Key", "X-Other"]
+    names = [*BROWSER, "Host", "Authorization", "If-None-Match", "Idempotency-Key", "X-Amzn-Trace-Id", "X-Other"]
     expression = next(shape["headers"] for shape in SHAPES if "idempotency" in shape["headers"])
     start = "".join(f"{name}: {value}\r\n" for name, value in ORDER.items())
     requests = [f"{start}{name.lower()}: {text}\r\n\r\n" for name in names for text in ATTACKS]

@@ -55,6 +55,8 @@ HEADERS = {
     "user-agent": rf"{_PRODUCT}(?: \((?![^)]*\.\.)[A-Za-z0-9 ;,_.:/+-]{{1,80}}\)| {_WORD}/{_WORD}| Mobile)*+",
     # Counters and IDs of requests. Clients cannot set the edge's own headers, which it has removed before.
     "x-[a-z-]{1,40}+": f"[0-9]++|{FORMATS['uuid']}",
+    # From a load balancer of AWS.
+    "x-amzn-trace-id": "(?:Self=[0-9a-f-]++;)?Root=[0-9a-f-]++",
 }
 
 
