@@ -167,19 +167,21 @@ def test_two_holders_stop_taking_the_address_from_each_other_while_users_are_ser
     (address,) = account.ec2.describe_addresses(Filters=[{"Name": "tag:Name", "Values": [NAME]}])["Addresses"]
     assert address["PublicIp"].startswith("127.")
     before = len(account.calls("AssociateAddress"))
-    with socket.create_server((address["PublicIp"], 0)) as edge:
-        program.HTTPS_PORT = edge.getsockname()[1]
+    with ThreadingHTTPServer((address["PublicIp"], 0), Metadata) as edge:
+        program.HTTP_PORT = edge.server_port
+        threading.Thread(target=edge.serve_forever, daemon=True).start()
         for host in [*hosts.values()] * 10:
             host.follow(is_holder=True)
         assert (len(account.calls("AssociateAddress")) - before, account.leads_to()) == (6, account.edge1)
-    # Nothing answers any more.
-    hosts[account.edge2].follow(is_holder=True)
-    assert account.leads_to() == account.edge2
-    with socket.create_server((address["PublicIp"], program.HTTPS_PORT)):
         # A drain hands the virtual IP over while the old host still answers.
         for is_holder in (False, True):
-            hosts[account.edge1].follow(is_holder)
-    assert account.leads_to() == account.edge1
+            hosts[account.edge2].follow(is_holder)
+        hosts[account.edge1].follow(is_holder=True)
+        assert account.leads_to() == account.edge2
+        # It hangs: its port is open, and nothing answers.
+        edge.shutdown()
+        hosts[account.edge1].follow(is_holder=True)
+        assert account.leads_to() == account.edge1
 
 
 def test_a_host_without_such_an_address_is_not_up(account: Account) -> None:

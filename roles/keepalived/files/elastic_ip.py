@@ -4,7 +4,7 @@
 keepalived decides which host has the virtual IP. When this host gets it, this program moves the Elastic IP at once. It
 checks again every 30 s, because a call may have been lost, or a late call of the previous host may have undone it.
 Hosts that do not hear each other both have the virtual IP. Each move breaks connections, and AWS may charge for it. So
-a host takes the address back only twice an hour, unless nothing answers there.
+a holder moves the address only three times an hour, unless nothing answers there.
 
 Arguments: the tag `Name` of the Elastic IP, the virtual IP, and the second private address of this host, to which the
 Elastic IP should point. The systemd unit counts as started once AWS confirms that this host may move the Elastic IP,
@@ -30,9 +30,8 @@ from botocore.exceptions import BotoCoreError, ClientError
 LOOK_SECONDS = 30
 RETRY_SECONDS = 1
 DISPUTE_LOOK_SECONDS = 5
-# The first move, and two more.
 MOST_MOVES, MOVES_SECONDS = 3, 3600
-HTTPS_PORT = 443
+HTTP_PORT = 80
 ADDRESSES_CHANGE = 0x10  # RTMGRP_IPV4_IFADDR
 PATIENCE = Config(connect_timeout=2, read_timeout=5, retries={"total_max_attempts": 2})
 
@@ -50,12 +49,13 @@ def is_here(address: str) -> bool:
 
 
 def answers(address: str) -> bool:
-    """Return whether users can connect to an address."""
+    """Return whether an edge answers at an address. The kernel alone would also accept for an HAProxy that hangs."""
     try:
-        socket.create_connection((address, HTTPS_PORT), timeout=2).close()
+        with socket.create_connection((address, HTTP_PORT), timeout=2) as connection:
+            connection.sendall(b"HEAD / HTTP/1.0\r\n\r\n")
+            return bool(connection.recv(1))
     except OSError:
         return False
-    return True
 
 
 def identity() -> dict[str, Any]:
