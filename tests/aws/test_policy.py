@@ -29,13 +29,14 @@ def test_it_fits_into_one_managed_policy() -> None:
 
 def test_it_allows_each_command_of_the_documentation() -> None:
     pages = "".join(page.read_text(encoding="utf-8") for page in ROOT.glob("docs/how-to/aws*.md"))
-    found = set(re.findall(r"\baws (ec2|iam|kms|autoscaling|dlm) (?!wait)([a-z-]+)", pages))
+    found = set(re.findall(r"\baws (ec2|iam|kms|autoscaling|dlm|elbv2) (?!wait)([a-z-]+)", pages))
     assert ("ec2", "stop-instances") in found
     session = botocore.session.get_session()
     for service, command in found - {tuple(each.split()) for each in ADMINISTRATOR}:
         names = {xform_name(name, "-"): name for name in session.get_service_model(service).operation_names}
         resource = f"{IAM}:user/freehold-production-backups" if service == "iam" else f"{EC2}:instance/i-1"
-        assert allows(f"{service}:{names[command]}", resource, OURS), command
+        prefix = session.get_service_model(service).signing_name
+        assert allows(f"{prefix}:{names[command]}", resource, OURS), command
 
 
 @pytest.mark.parametrize("action", ["CreateRole", "PutRolePolicy", "AttachRolePolicy", "PutRolePermissionsBoundary"])
