@@ -10,7 +10,7 @@ import yaml
 
 from tests.support import health, ledger
 from tests.support.orders import Load
-from tests.support.people import browser, log_in, new_user, sign_up
+from tests.support.people import browser, log_in, logging_in, new_user, sign_up
 from tests.support.site import ROOT, Site
 
 SKUS = ("UPGRADE-1", "UPGRADE-2")
@@ -63,7 +63,9 @@ def test_an_upgrade_loses_nothing_and_fails_no_request(site: Site) -> None:
         client.put("/v1/me/profile", json=PROFILE, headers=own).raise_for_status()
         before = stored(site, client)
         load = Load(site, SKUS, rate=RATE, most_seconds=MAX_SECONDS, name="upgrade", mixed=True)
-        load.during(up)
+        # On a slow machine the upgrade takes longer than an unused session lasts.
+        with logging_in(site, user, pause=60, in_use=client) as subjects:
+            load.during(up)
         assert whose(client) == subject, "the session from before the upgrade is gone"
         assert stored(site, client) == before
     with browser(site) as client:
@@ -73,6 +75,7 @@ def test_an_upgrade_loses_nothing_and_fails_no_request(site: Site) -> None:
     assert former.items() <= secrets(site).items()
     assert ledger.check(site, earlier.accepted | load.accepted, SETTLE_SECONDS).faults == []
     assert not load.failed, load.complaint()
+    assert set(subjects) == {subject}
 
 
 def up() -> None:
