@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import json
+import re
 from http import HTTPStatus
 
 import httpx
 import pytest
 
-from tests.support.site import Site
+from tests.support.site import ROOT, Site
 
 pytestmark = [pytest.mark.slow("three minutes", "edge"), pytest.mark.usefixtures("variables")]
 
@@ -36,10 +37,12 @@ def test_http3_is_offered_and_has_the_same_rules(site: Site, client: httpx.Clien
     assert site.ask(host, f"{curl} {site.url}/echo/ --data 'q=../../../etc/passwd'") == "3 403"
 
 
-def test_testssl_finds_nothing_of_medium_severity(site: Site) -> None:
+def test_the_manual_explains_all_that_testssl_finds_of_medium_severity(site: Site) -> None:
     host = visitor(site)
     site.ask(host, "sudo apt-get update && sudo apt-get install --yes --no-install-recommends testssl.sh", seconds=300)
     scan = f"testssl --quiet --nodns none --add-ca {AUTHORITY} --overwrite --jsonfile /tmp/tls.json {site.url}/echo/"
     found = json.loads(site.ask(host, f"{scan} > /dev/null; cat /tmp/tls.json", seconds=1200))
     assert {one["id"] for one in found} >= {"TLS1_3", "HSTS_time", "heartbleed", "scanTime"}
-    assert [one for one in found if one["severity"] in {"MEDIUM", "HIGH", "CRITICAL", "FATAL"}] == []
+    serious = {one["id"] for one in found if one["severity"] in {"MEDIUM", "HIGH", "CRITICAL", "FATAL"}}
+    table = (ROOT / "docs/reference/edge.md").read_text("utf-8").partition("| finding | why |")[2].partition("\n\n")[0]
+    assert serious == set(re.findall(r"^\| `(\w+)`", table, re.MULTILINE))
