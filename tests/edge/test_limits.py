@@ -190,18 +190,12 @@ def test_a_flood_from_one_address_does_not_harm_another(site: Site, stranger: St
     user = stranger()
 
     def p99(seconds: int) -> float:
-        times = []
-        with connect(site, user) as client:
-            client.get(path)
-            start = time.monotonic()
-            for number in range(CALM_RATE * seconds):
-                due = start + (number + 1) / CALM_RATE
-                time.sleep(max(0, due - time.monotonic()))
-                client.get(path).raise_for_status()
-                times.append(time.monotonic() - due)
-        return sorted(times)[len(times) * 99 // 100 - 1]
+        reads = [vegeta.Request(path)] * (CALM_RATE * seconds)
+        answers = vegeta.send(vegeta.Server(site.url, site.authority, user), reads, CALM_RATE)
+        assert [answer.error for answer in answers] == [""] * len(reads)
+        return sorted(answer.seconds for answer in answers)[len(answers) * 99 // 100 - 1]
 
-    calm = p99(10)
+    calm = p99(FLOOD_SECONDS)
     requests = [vegeta.Request("/v1/products?q=flood")] * (FLOOD_RATE * FLOOD_SECONDS)
     with vegeta.prepared(vegeta.Server(site.url, site.authority, attacker), requests, FLOOD_RATE) as flood:
         with ThreadPoolExecutor(1) as pool:
@@ -211,6 +205,6 @@ def test_a_flood_from_one_address_does_not_harm_another(site: Site, stranger: St
         answers = flood.answers()
     served = sum(not answer.error for answer in answers)
     print(f"p99 {calm * 1000:.0f} ms, in the flood {flooded * 1000:.0f} ms; {served} of {len(answers)} were served")
-    assert served < len(requests) / 10
+    assert 0 < served < len(requests) / 10
     # The flood's generator shares two cores with the hosts.
     assert flooded < max(0.1, 10 * calm)
