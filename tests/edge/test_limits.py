@@ -98,7 +98,7 @@ def test_an_address_has_a_share_of_the_rule_engine(site: Site, client: httpx.Cli
     """Above it, a service that blocks gets no uninspected request, and one that reports loses none."""
     with connect(site, stranger()) as one, connect(site, stranger()) as other:
         assert {one.get("/echo/").status_code for _ in range(INSPECTIONS)} == {OK}
-        refused = [one.get("/echo/") for _ in range(BAN_AFTER + 1)][-1]
+        refused = one.get("/echo/")
         assert refused.headers["ratelimit-policy"] == f'"inspections";q={INSPECTIONS};w=10'
         assert [one.get(path).status_code for path in ("/watched/", "/v1/products")] == [OK, OK]
         assert other.get("/echo/").status_code == OK
