@@ -49,9 +49,9 @@ SERVICES: list[dict[str, object]] = [
     },
     {"name": "sealed", "kind": "tcp", "command": [*PROGRAM, "tls"], "publish": {"port": 7778, "allow": "0.0.0.0/0"}},
 ]
-BAN_AFTER, BAN_SECONDS, BODY_SECONDS, FAILED_LOGINS, NEW_CONNECTIONS = 30, (5, 600), 3, 5, 40
-# In ten seconds. The lab's three hosts share two cores, which serve about a hundred requests a second.
-INSPECTIONS = 50
+BAN_AFTER, BAN_SECONDS, BODY_SECONDS, FAILED_LOGINS = 30, (5, 600), 3, 5
+# In ten seconds, and in one. They fit three hosts that share two cores, and serve about a hundred requests a second.
+INSPECTIONS, NEW_CONNECTIONS = 50, 4
 # Last numbers of addresses in the lab's network that no tier has.
 PARTNER, ROUTER, PROXY, STRANGERS = 197, 198, 199, iter(range(200, 240))
 STORES = {"postgres": 25432, "postgres_read": 25433, "rabbitmq": 25671}
@@ -83,7 +83,8 @@ SETTINGS = {
     "topology_bgp_address": ANNOUNCED,
     "edge_bgp_as": 65001,
     "edge_bgp_peers": [{"address": f"{{{{ lab_prefix }}}}.{ROUTER}", "as": 65000, "password": BGP_PASSWORD}],
-    "topology_trusted_proxies": [f"{{{{ lab_prefix }}}}.{PROXY}"],
+    # The router stands for many clients, so the limit on new connections must not apply to it.
+    "topology_trusted_proxies": [f"{{{{ lab_prefix }}}}.{number}" for number in (PROXY, ROUTER)],
 }
 
 
