@@ -168,7 +168,7 @@ def test_two_holders_stop_taking_the_address_from_each_other_while_users_are_ser
     assert address["PublicIp"].startswith("127.")
     before = len(account.calls("AssociateAddress"))
     with ThreadingHTTPServer((address["PublicIp"], 0), Metadata) as edge:
-        program.HTTP_PORT = edge.server_port
+        monkeypatch.setattr(program, "HTTP_PORT", edge.server_port)
         threading.Thread(target=edge.serve_forever, daemon=True).start()
         for host in [*hosts.values()] * 10:
             host.follow(is_holder=True)

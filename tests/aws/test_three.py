@@ -206,7 +206,7 @@ def test_a_load_balancer_takes_the_place_of_the_elastic_ip(account: Account) -> 
     (address,) = account.ec2.describe_addresses(Filters=named)["Addresses"]
     account.ec2.release_address(AllocationId=address["AllocationId"])
     account.ec2.terminate_instances(InstanceIds=[hosts["node2"]["InstanceId"]])
-    given = {
+    given: dict[str, Any] = {
         "fleet_aws_target_groups": [group],
         "topology_vip": "",
         "topology_url": "https://shop.example.com",
