@@ -79,7 +79,7 @@ PARTS: dict[str, Part] = {
     "aws-three": Part("the same with three hosts and a controller", partial(_alone, "aws-three", "tests/aws")),
     "aws-host": Part(
         "an instance of the simulator that serves as an app host of the lab",
-        _in_lab("aws-host", "tests/operations", layout="three"),
+        _in_lab("aws-host", "tests/operations"),
     ),
     "watching": Part("alerts, logs, traces and every dashboard panel", _in_lab("watching", "tests/system")),
     "services": Part(
