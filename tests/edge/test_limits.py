@@ -80,18 +80,20 @@ def test_requests_in_progress_are_limited_and_slow_senders_are_cut_off(site: Sit
 
 
 def test_failed_logins_at_keycloak_are_limited(site: Site, stranger: Stranger) -> None:
+    """If one of HAProxy's periods ends between two logins, its estimate of their number is one too low."""
+    attempts, allowed = range(FAILED_LOGINS + 2), {FAILED_LOGINS, FAILED_LOGINS + 1}
     path = urlsplit(site.issuer).path + "/protocol/openid-connect/token"
     right = {"grant_type": "client_credentials", "client_id": "smoke", "client_secret": site.machine_secret()}
     with connect(site, stranger()) as client:
-        assert {client.post(path, data=right).status_code for _ in range(FAILED_LOGINS + 1)} == {OK}
-        wrong = [client.post(path, data=right | {"client_secret": "a"}).status_code for _ in range(FAILED_LOGINS + 1)]
-    assert wrong == [HTTPStatus.UNAUTHORIZED] * FAILED_LOGINS + [REFUSED]
+        assert {client.post(path, data=right).status_code for _ in attempts} == {OK}
+        wrong = [client.post(path, data=right | {"client_secret": "a"}).status_code for _ in attempts]
+    assert wrong.index(REFUSED) == wrong.count(HTTPStatus.UNAUTHORIZED) in allowed
     with connect(site, stranger()) as client:
         pages = [client.get("/login", follow_redirects=True)]
-        for _ in range(FAILED_LOGINS + 1):
+        while pages[-1].status_code == OK and len(pages) <= len(attempts):
             form = html.unescape(pages[-1].text.partition('action="')[2].partition('"')[0])
             pages.append(client.post(form, data={"username": "nobody", "password": "a"}))
-    assert [page.status_code for page in pages[1:]] == [OK] * FAILED_LOGINS + [REFUSED]
+    assert [page.status_code for page in pages[1:]].index(REFUSED) in allowed
 
 
 def test_an_address_has_a_share_of_the_rule_engine(site: Site, client: httpx.Client, stranger: Stranger) -> None:
