@@ -13,12 +13,14 @@
 
     - name: Let systemd-networkd configure the interface, as on the servers of a cloud
       ansible.builtin.shell: |
-        set -e
+        set -e -o pipefail
         ip -4 -oneline address show to {{ address }} | (read -r _ name _ own _ && printf \
           '[Match]\nName=%s\n[Network]\nAddress=%s\nGateway=%s\nIPv6AcceptRA=no\n' "$name" "$own" \
           "$(ip route show default | cut -d ' ' -f 3)") > /etc/systemd/network/10-cloud.network
         systemctl unmask systemd-networkd systemd-networkd.socket
         systemctl start systemd-networkd
+      args:
+        executable: /bin/bash
       changed_when: true
   roles:
     - role: pki
