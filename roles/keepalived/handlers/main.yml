@@ -38,4 +38,4 @@
     name: elastic-ip
     state: stopped
     enabled: false
-  when: not ansible_check_mode
+  when: __keepalived_follower in __keepalived_written.changed_files and not ansible_check_mode

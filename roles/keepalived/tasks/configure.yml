@@ -6,10 +6,15 @@
          + (__keepalived_networkd_files if topology_vip and __keepalived_network.network_file else [])
          + (__keepalived_claim_files if keepalived_claim else []) }}
     absent: >-
-      {{ ([] if topology_vip else __keepalived_vip_files | map(attribute='dest') | list)
+      {{ ([] if topology_vip else __keepalived_vip_files | map(attribute='dest') | list + [__keepalived_follower])
          + ([] if keepalived_claim else [__keepalived_claim_settings]) }}
   register: __keepalived_written
-  notify: [Restart the health check of HAProxy, Reload keepalived, Restart claim-address, Stop claim-address]
+  notify:
+    - Restart the health check of HAProxy
+    - Reload keepalived
+    - Restart claim-address
+    - Stop claim-address
+    - Stop elastic-ip
 
 - name: Configure elastic-ip, which moves the Elastic IP on AWS
   freehold.platform.config_files:
@@ -18,11 +23,3 @@
       - {src: elastic-ip.service.j2, dest: /etc/systemd/system/elastic-ip.service}
   notify: Restart elastic-ip
   when: __keepalived_moves_elastic_ip
-
-# The unit is stopped only if its program was there.
-- name: Remove elastic-ip, if there is no virtual IP
-  ansible.builtin.file:
-    path: "{{ __keepalived_follower }}"
-    state: absent
-  notify: Stop elastic-ip
-  when: topology_vip | length == 0

@@ -120,6 +120,16 @@
         ('held' in keepalived_claimed.stdout_lines)
         != ("it's \"$secret\": " ~ topology_vip in keepalived_claimed.stdout_lines)
 
+    # The real program needs AWS to start.
+    - name: Run a program in the place of elastic-ip
+      ansible.builtin.shell: |
+        set -e
+        echo 'exec sleep infinity' > /usr/local/lib/freehold/elastic_ip.py
+        printf '[Service]\nExecStart=sh /usr/local/lib/freehold/elastic_ip.py\n[Install]\nWantedBy=multi-user.target\n' \
+          > /etc/systemd/system/elastic-ip.service
+        systemctl enable --now elastic-ip
+      changed_when: true
+
     - name: Let users reach the hosts by DNS
       ansible.builtin.include_role:
         name: keepalived
@@ -127,11 +137,13 @@
         topology_vip: ""
         topology_url: https://shop.example.com
 
-    - name: Check that no host has the virtual IP, and that the program no longer runs
-      ansible.builtin.shell: ip -4 address show to {{ topology_vip }}; systemctl is-active claim-address
+    - name: Check that no host has the virtual IP, and that no program moves a provider's address
+      ansible.builtin.shell: >-
+        ip -4 address show to {{ topology_vip }};
+        systemctl is-active claim-address elastic-ip; systemctl is-enabled elastic-ip
       changed_when: false
       register: keepalived_given_up
-      failed_when: keepalived_given_up.stdout != 'inactive'
+      failed_when: keepalived_given_up.stdout_lines != ['inactive', 'inactive', 'disabled']
 
     - name: Let the hosts have a virtual IP again
       ansible.builtin.include_role:
