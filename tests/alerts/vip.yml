@@ -85,3 +85,22 @@ tests:
       - eval_time: 10m
         alertname: VipFlaps
         exp_alerts: []
+  - name: "ElasticIpStuck: one host gets no answer from AWS, the other does"
+    interval: 1m
+    input_series:
+      - series: 'elastic_ip_confirmed_timestamp_seconds{instance="edge1", job="node", zone="a"}'
+        values: '0x30'
+      - series: 'elastic_ip_confirmed_timestamp_seconds{instance="edge2", job="node", zone="b"}'
+        values: '0x9 600x9 1200x9'
+    alert_rule_test:
+      - eval_time: 14m
+        alertname: ElasticIpStuck
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: ElasticIpStuck
+        exp_alerts:
+          - exp_labels: {severity: "warning", instance: "edge1", zone: "a"}
+            exp_annotations:
+              dashboard: "/d/freehold-edge"
+              runbook: "docs/runbooks/ElasticIpStuck.md"
+              summary: "edge1: for 20m 0s, AWS has not confirmed that this host can move the Elastic IP."

@@ -8,15 +8,19 @@ import os
 import socket
 import subprocess
 import sys
+import tempfile
 import threading
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
+from types import ModuleType, SimpleNamespace
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
+from botocore.exceptions import ConnectTimeoutError
 
 from tests.aws.amazon import REGION, Amazon, complaints
 from tests.aws.conftest import IMAGE, ROOT
@@ -84,6 +88,7 @@ class Account:
             **self.amazon.environment,
             "AWS_EC2_METADATA_SERVICE_ENDPOINT": f"{self.metadata}/{instance}",
             "NOTIFY_SOCKET": str(told),
+            "RUNTIME_DIRECTORY": tempfile.mkdtemp(dir=self.folder),
         }
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
             systemd.bind(str(told))
@@ -110,6 +115,18 @@ def account(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Account]:
     metadata.server_close()
     thread.join()
     amazon.close()
+
+
+@pytest.fixture
+def program(account: Account, monkeypatch: pytest.MonkeyPatch) -> ModuleType:
+    """Return the program as a module."""
+    spec = importlib.util.spec_from_file_location("elastic_ip", PROGRAM)
+    assert spec
+    assert spec.loader
+    spec.loader.exec_module(program := importlib.util.module_from_spec(spec))
+    for name, value in account.amazon.environment.items():
+        monkeypatch.setenv(name, value)
+    return program
 
 
 def until(condition: Any, seconds: float = 120) -> None:  # noqa: ANN401
@@ -152,14 +169,8 @@ def test_an_address_that_points_to_the_first_address_of_this_host_is_corrected(a
 
 
 def test_two_holders_stop_taking_the_address_from_each_other_while_users_are_served(
-    account: Account, monkeypatch: pytest.MonkeyPatch
+    account: Account, program: ModuleType, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    spec = importlib.util.spec_from_file_location("elastic_ip", PROGRAM)
-    assert spec
-    assert spec.loader
-    spec.loader.exec_module(program := importlib.util.module_from_spec(spec))
-    for name, value in account.amazon.environment.items():
-        monkeypatch.setenv(name, value)
     hosts = {}
     for instance in (account.edge2, account.edge1):
         monkeypatch.setenv("AWS_EC2_METADATA_SERVICE_ENDPOINT", f"{account.metadata}/{instance}")
@@ -182,6 +193,31 @@ def test_two_holders_stop_taking_the_address_from_each_other_while_users_are_ser
         edge.shutdown()
         hosts[account.edge1].follow(is_holder=True)
         assert account.leads_to() == account.edge1
+
+
+def test_a_standby_keeps_asking_and_its_metric_shows_when_it_is_cut_off(
+    account: Account, program: ModuleType, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    monkeypatch.setenv("AWS_EC2_METADATA_SERVICE_ENDPOINT", f"{account.metadata}/{account.edge2}")
+    monkeypatch.setenv("RUNTIME_DIRECTORY", str(tmp_path))
+    monkeypatch.delenv("NOTIFY_SOCKET", raising=False)
+    monkeypatch.setattr(sys, "argv", ["elastic_ip.py", NAME, NOT_HELD, "10.40.0.18"])
+    monkeypatch.setattr(program, "CONFIRM_SECONDS", 0)
+    seen: list[int] = []
+
+    def wait(*_: object) -> tuple[list[object]]:
+        seen.append(int((tmp_path / "elastic-ip.prom").read_text("ascii").split()[1]))
+        if len(seen) == 2:
+            monkeypatch.setattr(program.ElasticIp, "_look", Mock(side_effect=ConnectTimeoutError(endpoint_url="ec2")))
+        if len(seen) == 3:
+            raise SystemExit
+        time.sleep(1.1)
+        return ([],)
+
+    monkeypatch.setattr(program, "select", SimpleNamespace(select=wait))
+    with pytest.raises(SystemExit):
+        program.main()
+    assert 0 < seen[0] < seen[1] == seen[2]
 
 
 def test_a_host_without_such_an_address_is_not_up(account: Account) -> None:

@@ -8,7 +8,8 @@ a holder moves the address only three times an hour, unless nothing answers ther
 
 Arguments: the tag `Name` of the Elastic IP, the virtual IP, and the second private address of this host, to which the
 Elastic IP should point. The systemd unit counts as started once AWS confirms that this host may move the Elastic IP,
-no matter which host has the virtual IP.
+no matter which host has the virtual IP. The program asks again every five minutes and writes down when AWS last
+confirmed it, so that an alert reports a host that could not take over.
 """
 
 from __future__ import annotations
@@ -21,6 +22,7 @@ import socket
 import sys
 import time
 import urllib.request
+from pathlib import Path
 from typing import Any
 
 import boto3
@@ -29,6 +31,7 @@ from botocore.exceptions import BotoCoreError, ClientError
 
 LOOK_SECONDS = 30
 RETRY_SECONDS = 1
+CONFIRM_SECONDS = 300
 DISPUTE_LOOK_SECONDS = 5
 MOST_MOVES, MOVES_SECONDS = 3, 3600
 HTTP_PORT = 80
@@ -73,6 +76,18 @@ def identity() -> dict[str, Any]:
     return document
 
 
+def metric_file() -> Path:
+    """Return the file that the node exporter reads. systemd keeps its folder while the unit restarts."""
+    return Path(os.environ["RUNTIME_DIRECTORY"]) / "elastic-ip.prom"
+
+
+def write_confirmed(moment: float) -> None:
+    """Write down when AWS confirmed that this host may move the Elastic IP."""
+    new = metric_file().with_suffix(".new")
+    new.write_text(f"elastic_ip_confirmed_timestamp_seconds {moment:.0f}\n", encoding="ascii")
+    new.replace(metric_file())
+
+
 class ElasticIp:
     """The Elastic IP of the users, which can point to this instance."""
 
@@ -82,14 +97,19 @@ class ElasticIp:
         self._name = name
         self._way = {"InstanceId": here["instanceId"], "PrivateIpAddress": private, "AllowReassociation": True}
         self._moves: list[float] = []
+        self._next_check = 0.0
 
     def check(self) -> None:
-        """Raise ClientError if this host may not move the Elastic IP."""
+        """Ask AWS if it is time to, and raise an error if this host cannot move the Elastic IP."""
+        if time.monotonic() < self._next_check:
+            return
+        self._next_check = time.monotonic() + CONFIRM_SECONDS
         try:
             self._ec2.associate_address(AllocationId=self._look()["AllocationId"], DryRun=True, **self._way)
         except ClientError as error:
             if error.response["Error"]["Code"] != "DryRunOperation":  # the call would have succeeded
                 raise
+        write_confirmed(time.time())
 
     def follow(self, is_holder: bool) -> float:
         """Point the Elastic IP to the second address of a holder of the virtual IP. Return when to look again."""
@@ -122,6 +142,8 @@ class ElasticIp:
 def main() -> None:
     """Run until the unit is stopped."""
     name, virtual, private = sys.argv[1:]
+    if not metric_file().exists():
+        write_confirmed(0)
     with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, socket.NETLINK_ROUTE) as changes:
         changes.bind((0, ADDRESSES_CHANGE))
         elastic_ip = ElasticIp(name, private)
@@ -132,8 +154,9 @@ def main() -> None:
         while True:
             try:
                 wait = elastic_ip.follow(is_here(virtual))
+                elastic_ip.check()
             except (BotoCoreError, ClientError) as error:
-                print(f"<4>{name} could not be pointed to this host: {error}", file=sys.stderr, flush=True)
+                print(f"<4>{name} cannot be pointed to this host: {error}", file=sys.stderr, flush=True)
                 wait = RETRY_SECONDS
             if select.select([changes], [], [], wait)[0]:
                 changes.recv(65536)

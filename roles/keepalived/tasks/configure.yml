@@ -6,7 +6,8 @@
          + (__keepalived_networkd_files if topology_vip and __keepalived_network.network_file else [])
          + (__keepalived_claim_files if keepalived_claim else []) }}
     absent: >-
-      {{ ([] if topology_vip else __keepalived_vip_files | map(attribute='dest') | list + [__keepalived_follower])
+      {{ ([] if topology_vip else __keepalived_vip_files | map(attribute='dest') | list)
+         + ([] if topology_vip else [__keepalived_follower, __keepalived_follower_metric])
          + ([] if keepalived_claim else [__keepalived_claim_settings]) }}
   register: __keepalived_written
   notify:
@@ -21,5 +22,6 @@
     files:
       - {copy: elastic_ip.py, dest: "{{ __keepalived_follower }}"}
       - {src: elastic-ip.service.j2, dest: /etc/systemd/system/elastic-ip.service}
+      - {link: /run/elastic-ip/elastic-ip.prom, dest: "{{ __keepalived_follower_metric }}"}
   notify: Restart elastic-ip
   when: __keepalived_moves_elastic_ip

@@ -6,6 +6,7 @@ __keepalived_silent: /run/haproxy-silent
 __keepalived_claim: /usr/local/lib/freehold/claim
 __keepalived_claim_settings: /etc/freehold/claim-address
 __keepalived_follower: /usr/local/lib/freehold/elastic_ip.py
+__keepalived_follower_metric: /var/lib/prometheus/node-exporter/elastic-ip.prom
 __keepalived_peers: >-
   {{ groups['edge'] | difference([inventory_hostname]) | sort | map('extract', topology_addresses) }}
 # If no host has the virtual IP, the first host of the group takes it.

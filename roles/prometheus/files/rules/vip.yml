@@ -31,3 +31,14 @@ groups:
           summary: "Edge hosts got or lost the virtual IP {{ $value }} times within 15 minutes."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge"
           runbook: docs/runbooks/VipFlaps.md
+      # Only on AWS. Each edge host asks every five minutes.
+      - alert: ElasticIpStuck
+        expr: time() - max by (instance, zone) (elastic_ip_confirmed_timestamp_seconds) > 900
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.instance }}: for {{ $value | humanizeDuration }}, AWS has not confirmed that this host can move
+            the Elastic IP.
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge"
+          runbook: docs/runbooks/ElasticIpStuck.md
