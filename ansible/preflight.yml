@@ -37,10 +37,12 @@
          else __preflight.survey.listeners | rejectattr('by', 'match', __preflight_own_units) }}
     __preflight_ways_in: >-
       {{ [topology_controller_networks, topology_jump_hosts | map('extract', topology_addresses)] | flatten }}
-    # Where the platform runs already, keepalived takes these packets without an answer.
+    # Where the platform runs already, keepalived takes these packets without an answer. On AWS, aws.yml allows them,
+    # but a security group may drop the answer, which is ICMP.
     __preflight_vrrp_lost: >-
       {%- set found = [] -%}
-      {%- for host, why in __preflight.survey.vrrp.items() if why and topology_vip -%}
+      {%- for host, why in __preflight.survey.vrrp.items()
+         if why and topology_vip and fleet_provider | default('') != 'aws' -%}
       {%- if not ((hostvars[host].__preflight | default({})).survey | default({})).managed | default(true) -%}
       {%- set _ = found.append(host ~ ' (' ~ topology_addresses[host] ~ ', ' ~ why ~ ')') -%}
       {%- endif -%}
