@@ -216,6 +216,9 @@ def test_a_load_balancer_takes_the_place_of_the_elastic_ip(account: Account) -> 
     account.play("ansible/aws.yml", **given)
     assert account.amazon.targets(group) == {account.hosts()[name]["InstanceId"] for name in NODES}
     assert account.ec2.describe_addresses(Filters=named)["Addresses"] == []
+    new = [each["NetworkInterfaceId"] for each in account.hosts()["node2"]["NetworkInterfaces"]]
+    (interface,) = account.ec2.describe_network_interfaces(NetworkInterfaceIds=new)["NetworkInterfaces"]
+    assert {"Key": "freehold", "Value": NAME} in interface["TagSet"]
     (table,) = account.ec2.describe_route_tables(Filters=routing)["RouteTables"]
     assert subnet in [each["SubnetId"] for each in table["Associations"]]
     assert account.play("ansible/aws.yml", **given) == set()

@@ -96,15 +96,16 @@
         state: absent
       when: __fleet_aws_single and __fleet_aws_found.instances | length == 0
 
-    # The public address for the host's own connections belongs to its first address.
-    - name: Add the second address, to which the Elastic IP can point
+    # The public address for the host's own connections belongs to its first address. The policy may need the tags to
+    # allow either Elastic IP.
+    - name: Tag the interface, and add the second address, to which the Elastic IP can point
       amazon.aws.ec2_eni:
         eni_id: "{{ (__fleet_aws_host.instances | first).network_interfaces[0].network_interface_id }}"
-        secondary_private_ip_addresses: ["{{ fleet_aws_second_address }}"]
-        purge_secondary_private_ip_addresses: true
+        secondary_private_ip_addresses: "{{ [fleet_aws_second_address] if __fleet_at_the_door else omit }}"
+        purge_secondary_private_ip_addresses: "{{ __fleet_at_the_door }}"
         tags: "{{ __fleet_aws_tags | combine({'tier': fleet_tier, 'zone': zone}) }}"
       when:
-        - __fleet_at_the_door
+        - fleet_tier == 'edge' and fleet_state == 'present'
         - not ansible_check_mode or __fleet_aws_host is not changed
 
     # The load balancer sends requests once its health check passes.
