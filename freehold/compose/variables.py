@@ -103,7 +103,7 @@ class Variables:
                 found[name] = known.fill(re.sub(r"\\(.)", lambda e: ESCAPES.get(e[1], e[0]), line["double"]), place)
             elif line["plain"] is not None:
                 found[name] = known.fill(re.split(r"[ \t]#", line["plain"])[0].strip(), place)
-            elif name in self.values:
+            elif name and name in self.values:
                 found[name] = self.values[name]
             if (size := size + len(found.get(name, ""))) > MAX_BYTES:
                 raise UserError(f"{file} is too large with its variables. The limit is 1 MiB.")

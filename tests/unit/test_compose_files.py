@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
 
 import pytest
@@ -29,10 +30,14 @@ def test_variables_are_filled_in() -> None:
     assert variables.unset == {"U"}
 
 
-def test_files_of_variables(tmp_path: Path) -> None:
+def test_files_of_variables(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     file = tmp_path / ".env"
     file.write_text("# c\nexport A = a#b # c\n\nB='$A #'\nC=\"$A\\n\\$A\" # c\nD= # c\nE\nF", "utf-8")
-    assert Variables({"E": "e"}).read(file) == {"A": "a#b", "B": "$A #", "C": "a#b\n$A", "D": "", "E": "e"}
+    # Unlike a dict, the real environment refuses keys that are not texts.
+    for name in "ABCDF":
+        monkeypatch.delenv(name, raising=False)
+    monkeypatch.setenv("E", "e")
+    assert Variables(os.environ).read(file) == {"A": "a#b", "B": "$A #", "C": "a#b\n$A", "D": "", "E": "e"}
 
 
 @pytest.mark.parametrize(
