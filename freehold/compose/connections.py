@@ -62,9 +62,10 @@ def connect(service: Service, store: Store) -> None:
     wanted = {"valkey": ["password"], "postgres": ["user", "password", "name"], "rabbitmq": ["host", "password"]}[kind]
     missing = [part for part in wanted if f"{{needs.{kind}.{part}}}" not in text]
     if missing and f"{{needs.{kind}.url}}" not in text:
+        placeholders = ", ".join(_placeholders(f"<{part}>", kind) for part in missing)
         service.notes.append(
             f"No variable carries the generated {', '.join(missing)} of {store.service.key}. The program cannot log in "
-            f"unless it reads {URL_VARIABLES[kind]}, or a variable that you set to {{needs.{kind}.{missing[0]}}}."
+            f"unless it reads {URL_VARIABLES[kind]}, or variables that you set to {placeholders}."
         )
     if not values.get(URL_VARIABLES[kind]):
         values.pop(URL_VARIABLES[kind], None)

@@ -54,6 +54,7 @@ def fill(service: Service, stores: Sequence[Store], groups: Mapping[str, int]) -
         elif key not in (*REPLACING, *COMBINED):
             service.problems.append(f"x-freehold: it can have {', '.join(sorted(REPLACING + COMBINED))} (not {key}).")
     entry["routes"] = [ROUTE | route.values for route in Fields(entry, extension.place).each("routes")]
+    ports.check_host_names(service)
 
 
 def _typed(value: object) -> Any:  # noqa: ANN401

@@ -149,4 +149,4 @@ def _check_file(plan: Plan, document: Document) -> None:
     if unset := sorted(document.variables.unset):
         plan.notes.append(f"Empty, because neither .env nor your shell sets them: {', '.join(unset)}.")
     for file in sorted(set(document.file.parent.glob("*compose.override.y*ml")) - {document.file}):
-        plan.notes.append(f"{file.name} is not read, because it is for development.")
+        plan.notes.append(f"{file.name} is not read. Move what production needs into {document.file.name}.")

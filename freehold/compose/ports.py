@@ -11,6 +11,8 @@ PORT = r"(?:(.*?):)??(?:[0-9-]*:)?([0-9]{1,5})(-[0-9]+)?(?:/(\w+))?"
 LOCAL_URL = re.compile(
     r"(?:http://|(?<![\w/.-]))(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1\])(?::([0-9]{1,5}))?(/[^\s'\"`|;&)]*)?"
 )
+OWN_ADDRESS = "(SITE|APP|BASE|PUBLIC|ROOT|EXTERNAL)_(URL|ROOT)$|(ALLOWED_HOSTS|DOMAIN|ORIGINS?)$"
+LOCAL_NAME = r"(https?://)?(localhost|127\.0\.0\.1)(:\d+)?/?$"
 # SSH, mail, DNS, TLS, databases, brokers and debuggers.
 NOT_HTTP = {22, 25, 53, 443, 465, 587, 1025, 1433, 1883, 2222, 3306, 5432, 5672, 6379, 8443, 9092, 9229, 11211, 27017}
 ROUTES = "`x-freehold: {routes: [{host: app.example.com}]}`"
@@ -47,6 +49,18 @@ def web_keys(service: Service) -> dict[str, Any]:
     elif port:
         service.notes.append(f"ports: none is published, so it gets no requests. To publish it, set {ROUTES}.")
     return keys
+
+
+def check_host_names(service: Service) -> None:
+    """Report variables that expect other host names than the requests will have."""
+    values = service.environment
+    local = [name for name, value in values.items() if re.search(OWN_ADDRESS, name) and re.match(LOCAL_NAME, value)]
+    if local and service.entry["routes"]:
+        service.notes.append(f"Set these to the address that users open, instead of localhost: {', '.join(local)}.")
+    for name, value in values.items():
+        allowed = set(re.findall(r"[\w.*-]+", value))
+        if name.endswith("ALLOWED_HOSTS") and service.entry.get("health") and not allowed & {"*", service.name}:
+            service.notes.append(f"Health checks use the host name {service.name}. Add it to {name}.")
 
 
 def _published(service: Service) -> tuple[dict[int, bool], list[str]]:

@@ -17,7 +17,7 @@ def text(plan: Plan) -> str:
     """Return the plan as users read it."""
     lines = [f"Plan for {plan.project}", *_remarks([*LIMITS, *plan.notes], plan.problems)]
     for one in plan.services:
-        kind = "web service" if one.entry.get("routes") else "worker"
+        kind = "web service" if one.entry.get("routes") else "service" if one.problems else "worker"
         lines += ["", f"{one.key}: {one.outcome or f'{kind} {one.name}'}"]
         lines += [_row(name, value) for name, value in _facts(one) if value] if one.entry else []
         lines += _remarks(one.notes, one.problems)

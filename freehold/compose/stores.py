@@ -51,5 +51,6 @@ def replace(service: Service) -> Store | None:
             )
         elif re.search("/etc/|conf", mount.target):
             unused.append(mount.target)
-    service.notes.append(f"Not used, because the platform configures the server: {', '.join(['version', *unused])}.")
+    listed = ", ".join(["the image's version", *unused])
+    service.notes.append(f"Not used, because the platform configures the server: {listed}.")
     return Store(service, kind, options)

@@ -131,6 +131,40 @@ def test_a_store_that_only_the_code_names(tmp_path: Path) -> None:
     assert "No variable carries the generated password of cache" in report.text(plan)
 
 
+@pytest.mark.parametrize(
+    ("variable", "note"),
+    [
+        ("SITE_ROOT=http://localhost:8000", "instead of localhost: SITE_ROOT"),
+        ("SITE_ROOT=https://localhost.example.com", ""),
+        ("DJANGO_ALLOWED_HOSTS=example.com", "host name shop-web. Add it to DJANGO_ALLOWED_HOSTS"),
+        ("ALLOWED_HOSTS=example.com,shop-web", ""),
+        ("ALLOWED_HOSTS=*", ""),
+    ],
+)
+def test_host_names_that_requests_will_not_have(tmp_path: Path, variable: str, note: str) -> None:
+    plan = planned(tmp_path, f"ports: [80], scale: 2, x-freehold: {{health: /up}}, environment: ['{variable}']")
+    assert [note in one for one in plan.applications[0].notes] == ([True] if note else [])
+
+
+@pytest.mark.parametrize(
+    ("ignored", "visible"),
+    [
+        ("", ".env, conf/a.env"),
+        ("# .env\n\n*.env\n", "conf/a.env"),
+        ("./conf/\r\n", ".env"),
+        ("**/*.env", ""),
+        ("*\n!/.env", ".env"),
+    ],
+)
+def test_files_with_secrets_that_a_build_can_copy(tmp_path: Path, ignored: str, visible: str) -> None:
+    (tmp_path / "conf").mkdir()
+    for name in ("Dockerfile", ".env", "conf/a.env"):
+        (tmp_path / name).touch()
+    (tmp_path / ".dockerignore").write_text(ignored, "utf-8")
+    plan = planned(tmp_path, "build: ., env_file: conf/a.env")
+    assert "".join(re.findall(r"the secrets in (.*)\. Add", report.text(plan))) == visible
+
+
 def test_another_image_does_not_inherit_a_login(tmp_path: Path) -> None:
     plan = planned(tmp_path, "depends_on: [api]", "api: {image: api, depends_on: [db]}, db: {image: postgres}")
     assert "needs" not in plan.applications[0].entry
