@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -139,14 +140,18 @@ class Lab(LabState):
         images.use(self, image)
         images.forget_old(images.GOLDEN)
 
-    def power_cut(self, name: str) -> None:
-        """Cut a host's power: first its network link, so that no other host gets a last packet, then its processes."""
+    def power_cut(self, name: str) -> float:
+        """Cut a host's power: first its network link, so that no other host gets a last packet, then its processes.
+
+        Returns the time of the cut by the monotonic clock. On a busy machine, that is seconds after the call.
+        """
         host = self.host(name)
         if not host.running:
             raise LabError(f"{name} is not running.")
-        run("nsenter", "--target", str(host.pid), "--net", "ip", "link", "set", "eth0", "down")
+        cut = run("nsenter", "--target", str(host.pid), "--net", "sh", "-c", "date +%s.%N && ip link set eth0 down")
         podman("kill", "--signal", "KILL", host.container)
         ssh.hang_up(self, host.address)
+        return float(cut) - time.time() + time.monotonic()
 
     def power_on(self, name: str, *, wait: bool = True) -> None:
         """Start a host after a power cut, with the same disks."""

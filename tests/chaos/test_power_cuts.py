@@ -79,8 +79,7 @@ def cut_power(
 
     def events() -> None:
         time.sleep(before_seconds)
-        run.cut = time.monotonic()
-        site.lab.power_cut(host)
+        run.cut = site.lab.power_cut(host)
         run.dark = time.monotonic()
         time.sleep(dark_seconds)
         meanwhile()

@@ -100,7 +100,7 @@ def test_a_host_comes_back_from_a_power_cut_as_it_was(lab: Lab, host: HostSpec) 
     """Its identity, its disk and its volumes are what they were; its link was down before its processes were."""
     keys = lab.known_hosts.read_text()
     lab.ssh(host.address, f"echo disk | sudo tee /etc/kept; echo volume | sudo tee {DATA}/kept; sync")
-    lab.power_cut(host.name)
+    assert time.monotonic() < lab.power_cut(host.name) < time.monotonic()
     assert not lab.host(host.name).running
     lab.power_on(host.name)
     assert lab.ssh(host.address, f"sudo cat /etc/kept {DATA}/kept").split() == ["disk", "volume"]
