@@ -11,7 +11,7 @@ PORT = r"(?:(.*?):)??(?:[0-9-]*:)?([0-9]{1,5})(-[0-9]+)?(?:/(\w+))?"
 LOCAL_URL = re.compile(
     r"(?:http://|(?<![\w/.-]))(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1\])(?::([0-9]{1,5}))?(/[^\s'\"`|;&)]*)?"
 )
-OWN_ADDRESS = "(SITE|APP|BASE|PUBLIC|ROOT|EXTERNAL)_(URL|ROOT)$|(ALLOWED_HOSTS|DOMAIN|ORIGINS?)$"
+OWN_ADDRESS = "(SITE|APP|BASE|PUBLIC|ROOT|EXTERNAL)_(URL|ROOT)$|(ALLOWED_HOSTS|ORIGINS?)$|(?<!MAIL_)DOMAIN$"
 LOCAL_NAME = r"(https?://)?(localhost|127\.0\.0\.1)(:\d+)?/?$"
 # SSH, mail, DNS, TLS, databases, brokers and debuggers.
 NOT_HTTP = {22, 25, 53, 443, 465, 587, 1025, 1433, 1883, 2222, 3306, 5432, 5672, 6379, 8443, 9092, 9229, 11211, 27017}
