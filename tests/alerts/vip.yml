@@ -85,22 +85,22 @@ tests:
       - eval_time: 10m
         alertname: VipFlaps
         exp_alerts: []
-  - name: "ElasticIpStuck: one host gets no answer from AWS, the other does"
+  - name: "ElasticIpStuck: one host gets no answer from AWS, the other misses two"
     interval: 1m
     input_series:
-      - series: 'elastic_ip_confirmed_timestamp_seconds{instance="edge1", job="node", zone="a"}'
+      - series: 'elastic_ip_movable{instance="edge1", job="node", zone="a"}'
         values: '0x30'
-      - series: 'elastic_ip_confirmed_timestamp_seconds{instance="edge2", job="node", zone="b"}'
-        values: '0x9 600x9 1200x9'
+      - series: 'elastic_ip_movable{instance="edge2", job="node", zone="b"}'
+        values: '1x14 0x9 1x9'
     alert_rule_test:
-      - eval_time: 14m
+      - eval_time: 11m
         alertname: ElasticIpStuck
         exp_alerts: []
-      - eval_time: 20m
+      - eval_time: 24m
         alertname: ElasticIpStuck
         exp_alerts:
           - exp_labels: {severity: "warning", instance: "edge1", zone: "a"}
             exp_annotations:
               dashboard: "/d/freehold-edge"
               runbook: "docs/runbooks/ElasticIpStuck.md"
-              summary: "edge1: for 20m 0s, AWS has not confirmed that this host can move the Elastic IP."
+              summary: "edge1: AWS does not let this host move the Elastic IP (value: 0)."

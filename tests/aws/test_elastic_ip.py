@@ -211,13 +211,12 @@ def test_a_standby_keeps_asking_and_its_metric_shows_when_it_is_cut_off(
             monkeypatch.setattr(program.ElasticIp, "_look", Mock(side_effect=ConnectTimeoutError(endpoint_url="ec2")))
         if len(seen) == 3:
             raise SystemExit
-        time.sleep(1.1)
         return ([],)
 
     monkeypatch.setattr(program, "select", SimpleNamespace(select=wait))
     with pytest.raises(SystemExit):
         program.main()
-    assert 0 < seen[0] < seen[1] == seen[2]
+    assert seen == [1, 1, 0]
 
 
 def test_a_host_without_such_an_address_is_not_up(account: Account) -> None:

@@ -8,8 +8,8 @@ a holder moves the address only three times an hour, unless nothing answers ther
 
 Arguments: the tag `Name` of the Elastic IP, the virtual IP, and the second private address of this host, to which the
 Elastic IP should point. The systemd unit counts as started once AWS confirms that this host may move the Elastic IP,
-no matter which host has the virtual IP. The program asks again every five minutes and writes down when AWS last
-confirmed it, so that an alert reports a host that could not take over.
+no matter which host has the virtual IP. The program asks again every five minutes and writes down the answer,
+so that an alert reports a host that could not take over.
 """
 
 from __future__ import annotations
@@ -76,16 +76,12 @@ def identity() -> dict[str, Any]:
     return document
 
 
-def metric_file() -> Path:
-    """Return the file that the node exporter reads. systemd keeps its folder while the unit restarts."""
-    return Path(os.environ["RUNTIME_DIRECTORY"]) / "elastic-ip.prom"
-
-
-def write_confirmed(moment: float) -> None:
-    """Write down when AWS confirmed that this host may move the Elastic IP."""
-    new = metric_file().with_suffix(".new")
-    new.write_text(f"elastic_ip_confirmed_timestamp_seconds {moment:.0f}\n", encoding="ascii")
-    new.replace(metric_file())
+def write_metric(*, is_movable: bool) -> None:
+    """Tell the node exporter whether this host can move the Elastic IP."""
+    file = Path(os.environ["RUNTIME_DIRECTORY"]) / "elastic-ip.prom"
+    new = file.with_suffix(".new")
+    new.write_text(f"elastic_ip_movable {is_movable:d}\n", encoding="ascii")
+    new.replace(file)
 
 
 class ElasticIp:
@@ -104,12 +100,13 @@ class ElasticIp:
         if time.monotonic() < self._next_check:
             return
         self._next_check = time.monotonic() + CONFIRM_SECONDS
+        write_metric(is_movable=False)
         try:
             self._ec2.associate_address(AllocationId=self._look()["AllocationId"], DryRun=True, **self._way)
         except ClientError as error:
             if error.response["Error"]["Code"] != "DryRunOperation":  # the call would have succeeded
                 raise
-        write_confirmed(time.time())
+        write_metric(is_movable=True)
 
     def follow(self, is_holder: bool) -> float:
         """Point the Elastic IP to the second address of a holder of the virtual IP. Return when to look again."""
@@ -142,8 +139,6 @@ class ElasticIp:
 def main() -> None:
     """Run until the unit is stopped."""
     name, virtual, private = sys.argv[1:]
-    if not metric_file().exists():
-        write_confirmed(0)
     with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, socket.NETLINK_ROUTE) as changes:
         changes.bind((0, ADDRESSES_CHANGE))
         elastic_ip = ElasticIp(name, private)

@@ -22,6 +22,5 @@
     files:
       - {copy: elastic_ip.py, dest: "{{ __keepalived_follower }}"}
       - {src: elastic-ip.service.j2, dest: /etc/systemd/system/elastic-ip.service}
-      - {link: /run/elastic-ip/elastic-ip.prom, dest: "{{ __keepalived_follower_metric }}"}
   notify: Restart elastic-ip
   when: __keepalived_moves_elastic_ip

@@ -33,12 +33,10 @@ groups:
           runbook: docs/runbooks/VipFlaps.md
       # Only on AWS. Each edge host asks every five minutes.
       - alert: ElasticIpStuck
-        expr: time() - max by (instance, zone) (elastic_ip_confirmed_timestamp_seconds) > 900
-        for: 2m
+        expr: max by (instance, zone) (elastic_ip_movable) == 0
+        for: 12m
         labels: {severity: warning}
         annotations:
-          summary: >-
-            {{ $labels.instance }}: for {{ $value | humanizeDuration }}, AWS has not confirmed that this host can move
-            the Elastic IP.
+          summary: "{{ $labels.instance }}: AWS does not let this host move the Elastic IP (value: {{ $value }})."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge"
           runbook: docs/runbooks/ElasticIpStuck.md
