@@ -158,6 +158,12 @@ def _record(name: str, entry: dict[str, object]) -> None:
     temporary.replace(RECORD)
 
 
+def _verdict(result: Result) -> str:
+    if result.failed:
+        return "failed"
+    return "incomplete" if any(testing.TOO_BUSY in reason for _, reason in result.skipped) else "passed"
+
+
 def _run(name: str) -> Result:
     started = time.time()
     # What was tested is what lay here at the start.
@@ -176,7 +182,7 @@ def _run(name: str) -> Result:
             "uncommitted_changes": changed,
             "started": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(started)),
             "seconds": round(time.time() - started),
-            "result": "failed" if result.failed else "passed",
+            "result": _verdict(result),
             "passed": result.passed,
             "failed": result.failed,
             "skipped": len(result.skipped),

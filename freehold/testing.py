@@ -32,6 +32,7 @@ LAB_INVENTORY = "lab"
 ROLES_MINUTES, SYSTEM_MINUTES = 45, 70
 STARTED, UNTIL = "FREEHOLD_TESTS_STARTED", "FREEHOLD_TESTS_UNTIL"
 TOO_SLOW = "no time left on this machine"
+TOO_BUSY = "this machine is too slow or too busy"
 # The tier `system` tests these on the whole platform: dashboards, logs, traces, logins, images, replicas and metrics,
 # and stores that lose a host during orders.
 SHOWN_BY_SYSTEM = {

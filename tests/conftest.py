@@ -109,9 +109,7 @@ def _borne(site: sites.Site, probes: tuple[float, float], share: float, *, mixed
         f"and {most:g} {taken[1]:.2f}: {borne:.0f} are borne"
     )
     if borne < LEAST_RATE:
-        pytest.skip(
-            f"beside the lab at rest this machine bears {borne:.0f} requests a second, and {LEAST_RATE:.0f} are needed"
-        )
+        pytest.skip(f"{testing.TOO_BUSY}: it takes {borne:.0f} requests a second, and {LEAST_RATE:.0f} are needed")
     return float(round(min(borne, most)))
 
 

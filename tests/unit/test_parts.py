@@ -39,17 +39,19 @@ def test_parts_that_ran_are_recorded_next_to_earlier_ones(monkeypatch: pytest.Mo
     results: dict[str, checks.Result | Exception] = {
         "one": checks.Result(passed=3),
         "two": OSError("no space left"),
-        "three": checks.Result(passed=1),
+        "three": checks.Result(passed=1, skipped=[("a", "no Grafana")]),
+        "four": checks.Result(passed=1, skipped=[("b", f"{testing.TOO_BUSY}: it takes 0 requests a second")]),
     }
     for name, result in results.items():
         monkeypatch.setitem(parts.PARTS, name, part(result))
     assert parts.run(["one"])
-    assert not parts.run(["two", "three"])
+    assert not parts.run(["two", "three", "four"])
     record = json.loads(parts.RECORD.read_text())
     assert {name: entry["result"] for name, entry in record.items()} == {
         "one": "passed",
         "two": "failed",
         "three": "passed",
+        "four": "incomplete",
     }
     head = subprocess.run(["git", "rev-parse", "HEAD"], capture_output=True, text=True, check=True, cwd=testing.ROOT)
     assert {entry["commit"] for entry in record.values()} == {head.stdout.strip()}
