@@ -217,7 +217,7 @@ def test_a_host_that_is_gone_is_made_anew_with_its_addresses_and_nothing_else_ch
     account.ec2.associate_address(AllocationId=users_address(account)["AllocationId"], InstanceId=other["InstanceId"])
     before = users_address(account)
     account.ec2.terminate_instances(InstanceIds=[lost["InstanceId"]])
-    second = ("edge1", "fleet : Add the second address, to which the Elastic IP can point")
+    second = ("edge1", "fleet : Tag the interface, and add the second address, to which the Elastic IP can point")
     assert account.play("ansible/aws.yml") == {("edge1", CREATE_HOST), second}
     assert users_address(account) == before
     found = account.hosts()["edge1"]
