@@ -125,8 +125,8 @@
       ansible.builtin.shell: |
         set -e
         echo 'exec sleep infinity' > /usr/local/lib/freehold/elastic_ip.py
-        printf '[Service]\nExecStart=sh /usr/local/lib/freehold/elastic_ip.py\n[Install]\nWantedBy=multi-user.target\n' \
-          > /etc/systemd/system/elastic-ip.service
+        printf '%s\n' '[Service]' 'ExecStart=sh /usr/local/lib/freehold/elastic_ip.py' \
+          '[Install]' 'WantedBy=multi-user.target' > /etc/systemd/system/elastic-ip.service
         systemctl enable --now elastic-ip
       changed_when: true
 
