@@ -26,7 +26,9 @@ from tests.support.orders import Load
 from tests.support.site import ROOT, Site
 
 HOST = "instance1"
-GROUP = "freehold-amazon-app"
+# The folder of the inventory names the environment on AWS.
+NAME = "freehold-lab"
+GROUP = f"{NAME}-app"
 
 
 @pytest.fixture
@@ -38,7 +40,7 @@ def amazon(site: Site) -> Iterator[Amazon]:
     place = {"AvailabilityZone": f"{REGION}c", "CidrBlock": f"{site.lab.prefix}.96/28"}
     subnet = ec2.create_subnet(VpcId=network, **place)["Subnet"]["SubnetId"]
     ec2.create_launch_template(LaunchTemplateName=GROUP, LaunchTemplateData={"ImageId": IMAGE})
-    borne = {"freehold": "freehold-amazon", "tier": "app"}
+    borne = {"freehold": NAME, "tier": "app"}
     amazon.client("autoscaling").create_auto_scaling_group(
         AutoScalingGroupName=GROUP,
         LaunchTemplate={"LaunchTemplateName": GROUP, "Version": "1"},
@@ -61,7 +63,7 @@ def inventory(tmp_path: Path) -> Path:
     provider = {"fleet_provider": "aws", "fleet_aws_region": REGION, "fleet_aws_app": group}
     (folder / "group_vars/all/zz_amazon.yml").write_text(yaml.safe_dump(provider), encoding="utf-8")
     source = yaml.safe_load((ROOT / "inventories/aws/app.aws_ec2.yml").read_text(encoding="utf-8"))
-    source["filters"]["tag:freehold"] = "freehold-amazon"
+    source["filters"]["tag:freehold"] = NAME
     source["compose"]["fleet_volumes"] = "[]"
     (folder / "app.aws_ec2.yml").write_text(yaml.safe_dump(source), encoding="utf-8")
     return folder
