@@ -80,20 +80,28 @@ def test_requests_in_progress_are_limited_and_slow_senders_are_cut_off(site: Sit
 
 
 def test_failed_logins_at_keycloak_are_limited(site: Site, stranger: Stranger) -> None:
-    """If one of HAProxy's periods ends between two logins, its estimate of their number is one too low."""
-    attempts, allowed = range(FAILED_LOGINS + 2), {FAILED_LOGINS, FAILED_LOGINS + 1}
     path = urlsplit(site.issuer).path + "/protocol/openid-connect/token"
     right = {"grant_type": "client_credentials", "client_id": "smoke", "client_secret": site.machine_secret()}
-    with connect(site, stranger()) as client:
+    attempts = range(FAILED_LOGINS + 1)
+
+    def of_a_program(client: httpx.Client) -> list[int]:
         assert {client.post(path, data=right).status_code for _ in attempts} == {OK}
-        wrong = [client.post(path, data=right | {"client_secret": "a"}).status_code for _ in attempts]
-    assert wrong.index(REFUSED) == wrong.count(HTTPStatus.UNAUTHORIZED) in allowed
-    with connect(site, stranger()) as client:
+        return [client.post(path, data=right | {"client_secret": "a"}).status_code for _ in attempts]
+
+    def of_a_person(client: httpx.Client) -> list[int]:
         pages = [client.get("/login", follow_redirects=True)]
-        while pages[-1].status_code == OK and len(pages) <= len(attempts):
+        for _ in attempts:
             form = html.unescape(pages[-1].text.partition('action="')[2].partition('"')[0])
             pages.append(client.post(form, data={"username": "nobody", "password": "a"}))
-    assert [page.status_code for page in pages[1:]].index(REFUSED) in allowed
+        return [page.status_code for page in pages[1:]]
+
+    for logins, failed in ((of_a_program, HTTPStatus.UNAUTHORIZED), (of_a_person, OK)):
+        # If one of HAProxy's periods ends between two logins, it counts one too few: once a minute at most.
+        for _ in range(2):
+            with connect(site, stranger()) as client:
+                if (statuses := logins(client))[-1] != failed:
+                    break
+        assert statuses == [failed] * FAILED_LOGINS + [REFUSED]
 
 
 def test_an_address_has_a_share_of_the_rule_engine(site: Site, client: httpx.Client, stranger: Stranger) -> None:
