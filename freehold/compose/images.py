@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import os
-import posixpath
 import re
 import subprocess
 import tarfile
@@ -14,14 +13,11 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
+from freehold.compose.build_context import files_of_variables
 from freehold.compose.service import Service, Source
 from freehold.compose.settings import SECRET_NAME, SECRET_VALUE
-from freehold.compose.variables import read_text
 from freehold.errors import UserError
 from freehold.progress import CommandError, Phase
-
-# Podman reads the first of them.
-IGNORE_FILES = (".containerignore", ".dockerignore")
 
 
 @dataclass(frozen=True)
@@ -51,32 +47,13 @@ def source_of(service: Service, services: Sequence[Service]) -> Source:
     names = [build.text("dockerfile")] if build.text("dockerfile") else ["Dockerfile", "Containerfile"]
     if not (file := next((context / name for name in names if (context / name).is_file()), None)):
         service.problems.append(f"build: {context / names[0]} does not exist. Correct `context` or `dockerfile`.")
-    if visible := _files_of_variables(builder, context):
+    if visible := files_of_variables(builder, context):
         service.notes.append(
             f"build: the image can get the secrets in {', '.join(visible)}. Add them to .dockerignore."
         )
     options += [f"--file={file}", *(f"--{key}={build.text(key)}" for key in ("target", "network") if build.text(key))]
     options += [option for key, option in (("pull", "--pull-always"), ("no_cache", "--no-cache")) if build.flag(key)]
     return Source("", context, tuple(options), tuple(sorted(builder.variables(build, "args").items())))
-
-
-def _files_of_variables(service: Service, context: Path) -> list[str]:
-    """Return .env and the files of `env_file`, as far as a build can copy them."""
-    ignore = next((file for name in IGNORE_FILES if (file := context / name).is_file()), None)
-    rules = [line.strip() for line in read_text(ignore).splitlines()] if ignore else []
-    named = [".env", *(one.text("path") for one in service.fields.each("env_file", "path"))]
-    files = {file for file in map(service.path, named) if file.is_file() and file.is_relative_to(context)}
-    return sorted(str(path) for file in files if not _is_ignored(path := file.relative_to(context), rules))
-
-
-def _is_ignored(path: Path, rules: Sequence[str]) -> bool:
-    """Return what the last rule says that fits a path or one of its folders. Only `**/` fits at every depth."""
-    for rule in reversed(rules):
-        pattern = posixpath.normpath(rule.removeprefix("!").strip("/").removeprefix("**/"))
-        start = "" if rule.removeprefix("!").startswith("**/") else "/"
-        if pattern != "." and any(("/" / one).match(start + pattern) for one in (path, *path.parents)):
-            return not rule.startswith("!")
-    return False
 
 
 def save(source: Source, name: str, folder: Path, current: Phase, log: Path) -> Image:
