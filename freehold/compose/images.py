@@ -49,7 +49,7 @@ def source_of(service: Service, services: Sequence[Service]) -> Source:
         service.problems.append(f"build: {context / names[0]} does not exist. Correct `context` or `dockerfile`.")
     if visible := files_of_variables(builder, context):
         service.notes.append(
-            f"build: the image can get the secrets in {', '.join(visible)}. Add them to .dockerignore."
+            f"build: the image can get the secrets in {', '.join(visible)}. Add these files to .dockerignore."
         )
     options += [f"--file={file}", *(f"--{key}={build.text(key)}" for key in ("target", "network") if build.text(key))]
     options += [option for key, option in (("pull", "--pull-always"), ("no_cache", "--no-cache")) if build.flag(key)]
