@@ -54,10 +54,12 @@ def entries(site: Site, tmp_path_factory: pytest.TempPathFactory) -> Iterator[En
     archive, unused = build(site, folder / "task.tar"), build(site, folder / "timed.tar", WorkingDir="/usr")
     task = {"kind": "task", "image": "task", "archive": str(archive), "memory_mb": 96}
     stored = {**task, "needs": {"postgres": {"name": "jobs"}}}
+    # On a busy machine, a container can take ten seconds to start, and as long to end.
+    queued = {"queue": "work", "retries": 2, "timeout_seconds": 120}
     found: Entries = {
         "cold": {**task, "routes": [{"path": "/cold"}], "task": {"timeout_seconds": TIMEOUT, "concurrency": 1}},
         "warm": {**task, "routes": [{"path": "/warm"}, {"path": "/ready"}], "task": {"warm": 1}},
-        "jobs": {**stored, "pre_deploy": ["python3", "-c", TABLE], "task": {"queue": "work", "retries": 2}},
+        "jobs": {**stored, "pre_deploy": ["python3", "-c", TABLE], "task": queued},
         "timed": {**stored, "archive": str(unused), "task": {"cron": "*/2 * * * *"}},
     }
     write(site, found)
@@ -233,11 +235,23 @@ def test_a_time_runs_once_and_needs_no_runner(site: Site) -> None:
 def test_a_deploy_interrupts_no_run(site: Site, client: httpx.Client, tmp_path: Path) -> None:
     version = uuid.uuid4().hex
     archive = build(site, tmp_path / "new.tar", Cmd=["env", f"VERSION={version}", "python3", "/task.py"])
-    ids = publish(*["sleep 12"] * 48)
+    # Enough for the longest deploy, so that each host has runs when its turn comes.
+    since, ids = int(time.time()), publish(*["sleep 20"] * (SECONDS // 20 * 2 * len(site.groups["app"])))
     with requests_work(client):
         freehold("deploy", "warm,jobs", "task", f"--archive={archive}", seconds=SECONDS)
     assert {client.get("/warm").json()["version"] for _ in range(6)} == {version}
-    assert [one["attempt"] for one in runs_of(site, ids)] == [1] * len(ids)
+    purge = "print(channel.queue_purge('work').method.message_count)"
+    left = int(freehold("run", "jobs", "--", "python3", "-c", CHANNEL + purge))
+
+    def attempts() -> list[int]:
+        return [one["attempt"] for one in recorded(site) if one["id"] in ids]
+
+    watch.wait_for(lambda: [] if len(attempts()) + left >= len(ids) else ["runs have not ended"], pause=3)
+    assert (left > 0, attempts()) == (True, [1] * (len(ids) - left))
+    # A run that the stop of its runner interrupts is repeated as the same attempt, so only the log shows it.
+    for host in site.groups["app"]:
+        said = site.ask(host, f"sudo journalctl --unit=svc-jobs@1 --since=@{since} --output=cat")
+        assert {line.split()[3] for line in said.splitlines() if line.startswith("queue event")} == {"worked"}
 
 
 def test_an_image_that_cannot_wait_is_not_deployed(site: Site, client: httpx.Client, tmp_path: Path) -> None:
