@@ -1,11 +1,11 @@
 ---
-# Deletes the database, Valkey, queues, bucket and login that have the name `service`, and that nothing in the inventory
-# uses any more. `freehold remove --delete-data` runs it after site.yml, which stops their users.
+# Deletes the database, Valkey, queues, bucket, login and volume that have the name `service`, and that nothing in the
+# inventory uses any more. `freehold remove --delete-data` runs it after site.yml, which stops their users.
 - name: Wait for other operators
   import_playbook: turn.yml
 
 - name: Delete the data of a service
-  hosts: [postgres, valkey, rabbitmq, identity]
+  hosts: [postgres, valkey, rabbitmq, identity, app]
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -29,11 +29,15 @@
       ansible.builtin.include_role:
         name: "{{ __remove_part.role }}"
         tasks_from: remove
-      when: __remove_part.group in group_names and service not in topology_needs.used_by[__remove_part.need]
+      vars:
+        __removed_name: "{{ __remove_part.prefix | default('') }}{{ service }}"
+      when: __remove_part.group in group_names and __removed_name not in topology_needs.used_by[__remove_part.need]
       loop:
         - {need: postgres, role: patroni, group: postgres}
         - {need: valkey, role: valkey, group: valkey}
         - {need: rabbitmq, role: rabbitmq, group: rabbitmq}
         - {need: bucket, role: swift, group: postgres}
         - {need: login, role: keycloak, group: identity}
+        - {need: volume, role: service, group: app}
+        - {need: bucket, role: swift, group: postgres, prefix: volume-}
       loop_control: {loop_var: __remove_part}

@@ -79,6 +79,15 @@ def _backups(inventory: str, as_json: bool) -> int:
             help="Replace the keys of this service's Valkey instead.",
         ),
         Option(
+            ["--volume"],
+            envvar="VOLUME",
+            type=Text("name", "([a-z][a-z0-9-]{0,39})?", "be the name of a volume, such as uploads"),
+            default="",
+            example="uploads",
+            is_usual=False,
+            help="Replace the files of this volume instead.",
+        ),
+        Option(
             ["--from", "place"],
             envvar="FROM",
             type=OneOf("place", lambda: ("buckets", "offsite")),
@@ -110,7 +119,16 @@ def _backups(inventory: str, as_json: bool) -> int:
     ],
 )
 def _restore(
-    *, inventory: str, to: str, in_place: bool, valkey: str, place: str, host: str, remove: str, confirm: str
+    *,
+    inventory: str,
+    to: str,
+    in_place: bool,
+    valkey: str,
+    volume: str,
+    place: str,
+    host: str,
+    remove: str,
+    confirm: str,
 ) -> None:
     """Restore PostgreSQL to a point in time, as a read-only copy or in place."""
     from freehold import restore
@@ -119,7 +137,11 @@ def _restore(
         raise click.UsageError("Give either a time, or what to remove.")
     if valkey and (remove or host):
         raise click.UsageError("A Valkey has no copy: give only its name and a time.")
-    if valkey:
+    if volume and (valkey or remove or host or place):
+        raise click.UsageError("For a volume, give only its name and a time.")
+    if volume:
+        restore.volume(inventory, volume, restore.moment(to), confirm)
+    elif valkey:
         restore.valkey(inventory, valkey, restore.moment(to), place, confirm)
     elif remove:
         restore.remove(inventory, remove, confirm)

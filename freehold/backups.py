@@ -15,7 +15,7 @@ from typing import Any
 from rich.filesize import decimal
 from rich.table import Table
 
-from freehold import paths, playbooks, recovery_sheet, up
+from freehold import paths, playbooks, recovery_sheet, service_volumes, up
 from freehold.command import hint
 from freehold.errors import FAILED, UserError
 from freehold.progress import console, notes, phase
@@ -55,7 +55,10 @@ def make(inventory: str, *, test: bool) -> None:
     backups = Backups(inventory)
     up.play(inventory, "backup")
     with phase("upload"):
+        # First, because their buckets go to the second place.
+        volumes = service_volumes.back_up(inventory)
         answers, errors = backups.ask(backups.with_registries, "back-up")
+    errors += _report(volumes)
     if not any("database buckets" in results for results in answers.values()):
         errors.append("PostgreSQL has no primary that could be backed up.")
     errors += _report(answers)

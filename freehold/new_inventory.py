@@ -29,6 +29,7 @@ DNS = "dns"
 MORE = ("replica", "shard", "broker")
 # What the example says of its own servers, and from where on its settings suit everybody.
 HOST, DATA, HEAD = re.compile(r"(?m)(^ +node\d: .*\n)+"), "data: {children: {node: {}}}", re.compile(r"(?m)^#.*\n")
+VOLUMES = "volumes: {hosts: {node3: {}}}"
 OPS = "ops: {hosts: {node1: {}, node2: {}}}"
 HOSTS_HEAD = """\
 # The servers, with what the platform may use of each. docs/how-to/existing-servers.md explains how to add more. Servers
@@ -92,7 +93,7 @@ def hosts(wishes: Wishes, network: Network, reports: list[dict[str, Any]]) -> st
     text = HEAD.sub("", text[: text.index("all:")]) + HOSTS_HEAD + text[text.index("all:") :]
     first: dict[str, Any] = {"hosts": {f"node{number + 1}": {} for number in range(DATA_HOSTS)}}
     if len(lines) < DATA_HOSTS:
-        return text.replace(OPS, "ops: {children: {node: {}}}")
+        return text.replace(OPS, "ops: {children: {node: {}}}").replace(VOLUMES, VOLUMES.replace("node3", "node1"))
     return text if len(lines) == DATA_HOSTS else text.replace(DATA, f"data: {_in_a_line(first)}")
 
 

@@ -97,6 +97,10 @@ PARTS: dict[str, Part] = {
     "tasks": Part("tasks for requests, messages and times", _in_lab("tasks", "tests/system", layout="three")),
     "access": Part("what services and operators may use", _in_lab("access", "tests/system", layout="three")),
     "compose": Part("a Compose file, built and deployed twice", _in_lab("compose", "tests/system", layout="three")),
+    "volumes": Part(
+        "files that stay: backed up, restored, moved, and fetched after a power cut",
+        _in_lab("volumes", "tests/system", layout="three"),
+    ),
     "encryption": Part(
         "keys of services and of the shop, during a rotation and a power cut",
         _in_lab("encryption", "tests/system", layout="three"),

@@ -26,6 +26,7 @@ OLD_DAYS = 7
 PENDING = "/usr/local/lib/freehold/pending-updates"
 PATRONI = "/etc/freehold/patroni/patroni.yml"
 SPREAD = "/etc/valkey/spread.json"
+OPEN_VOLUME = "/var/lib/freehold-volumes/{}/open"
 OWN_VALKEYS = "/etc/valkey/own/*.server.conf"
 # Debian's package of each part, and the unit that its role enables. Hosts can have packages that they do not use.
 PARTS = {
@@ -328,6 +329,11 @@ def openbao() -> dict[str, Any]:
     return dict(json.loads(said)["data"]["meta"])
 
 
+def volume(name: str) -> dict[str, Any]:
+    """Return the size of a volume and the times of its backups."""
+    return dict(json.loads(run("/usr/local/lib/freehold/replicas/volumes.py", "show", name)))
+
+
 def service(name: str, *needs: str) -> dict[str, Any]:
     """Return this host's replicas of a service, and its part of the needs. Each need is KIND:NAME."""
     listed = json.loads(run("systemctl", "list-units", "--output=json", f"svc-{name}@*"))
@@ -340,6 +346,8 @@ def service(name: str, *needs: str) -> dict[str, Any]:
             answers["image"] = json.load(file)["image"]
     if glob.glob(f"/etc/systemd/system/svc-{name}.*.timer"):
         answers["schedules"] = tell(lambda: json.loads(run("/usr/local/lib/freehold/replicas/jobs.py", "list", name)))
+    volumes = [need.removeprefix("volume:") for need in needs if need.startswith("volume:")]
+    answers["volumes"] = {one: tell(volume, one) for one in volumes if os.path.exists(OPEN_VOLUME.format(one))}
     named = dict(need.split(":") for need in needs)
     if "postgres" in named and os.path.exists(PATRONI):
         answers["postgres"] = tell(database, named["postgres"])

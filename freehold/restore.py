@@ -1,7 +1,8 @@
-"""`restore`: PostgreSQL or a service's Valkey as it was at a time."""
+"""`restore`: PostgreSQL, a service's Valkey or a volume as it was at a time."""
 
 from __future__ import annotations
 
+import json
 import re
 import sys
 import time
@@ -10,7 +11,7 @@ from pathlib import Path
 
 import rich_click as click
 
-from freehold import up
+from freehold import service_volumes, up
 from freehold.backups import Backups, local
 from freehold.command import hint
 from freehold.errors import UserError, WrongValueError
@@ -99,6 +100,25 @@ def valkey(inventory: str, name: str, to: float, place: str, confirm: str) -> No
     times = {key: local(datetime.fromisoformat(text).timestamp()) for key, text in answers[host].items()}
     print(f"The Valkey {name} has its keys of {times['restored']}.")
     print(f'To undo this within a day, restore it from {place} to "{times["replaced"]}".')
+
+
+def volume(inventory: str, name: str, to: float, confirm: str) -> None:
+    """Replace the files of a volume with its last backup up to a time."""
+    if name not in (hosts := service_volumes.hosts(inventory)):
+        raise WrongValueError("volume", f"must be a volume of a service: {', '.join(hosts) or 'none'} (it is {name})")
+    confirmed(
+        inventory, confirm, f"This replaces the files of the volume {name} with its last backup up to {local(to)}."
+    )
+    with phase("restore"):
+        printed, error = service_volumes.ask(inventory, hosts[name], "restore", name, str(to))
+        if error:
+            raise UserError(f"{hosts[name]}: {error}\nIf that has stopped its service, `make converge` starts it.")
+    answer = json.loads(printed)
+    print(f"The volume {name} has its files of {local(answer['restored'])}.")
+    if answer["kept"]:
+        print(f"{hosts[name]} keeps the earlier files in {answer['kept']} until you delete them.")
+    if answer["replaced"]:
+        print(f'To undo this within a day, restore it to "{local(answer["replaced"])}".')
 
 
 def remove(inventory: str, what: str, confirm: str) -> None:

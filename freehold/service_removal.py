@@ -25,8 +25,8 @@ def remove(inventory: str, service: str, *, delete_data: bool, confirm: str) -> 
     users = {kind: names[service] for kind, names in found["topology_needs"]["used_by"].items() if service in names}
     kept = "".join(f"\nIts {kind} stays, for {', '.join(names)}." for kind, names in users.items())
     warning = (
-        f"This deletes the database, Valkey, virtual host, bucket and client with the name {service}, even if they "
-        f"were made by hand. Messages are in no backup.{kept}"
+        f"This deletes the database, Valkey, virtual host, bucket, client and volume with the name {service}, even if "
+        f"they were made by hand. Messages are in no backup.{kept}"
     )
     name = restore.confirmed(inventory, confirm, warning)
     up.converge(inventory)

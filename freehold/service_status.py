@@ -20,6 +20,7 @@ class ServiceStatus:
     images: list[str]
     replicas: dict[str, dict[str, str]]
     needs: dict[str, str] = field(default_factory=dict)
+    volumes: dict[str, str] = field(default_factory=dict)
     schedules: dict[str, str] = field(default_factory=dict)
     problems: list[str] = field(default_factory=list)
 
@@ -73,7 +74,30 @@ def _described(kind: str, need: dict[str, Any], answers: status.Answers) -> str:
 def _last_run(run: dict[str, Any]) -> str:
     if not run["due"]:
         return "has not run yet"
-    return f"{run['result']} on {run['host']}, started {time.strftime('%Y-%m-%d %H:%M', time.gmtime(run['due']))} UTC"
+    return f"{run['result']} on {run['host']}, started {_utc(run['due'])}"
+
+
+def _utc(moment: float) -> str:
+    return time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(moment))
+
+
+def _volumes(service: dict[str, Any]) -> list[str]:
+    return list(dict.fromkeys(one.strip().partition(":")[0] for one in service.get("volumes", [])))
+
+
+def _add_volume(found: ServiceStatus, name: str, answers: status.Answers) -> None:
+    found.volumes[name] = "unknown"
+    for host, one in ((host, part[name]) for host, part in _parts(answers, "volumes").items() if name in part):
+        if not isinstance(one, dict):
+            found.problems.append(f"{host}: volume {name}: {one}")
+        elif not one["is_current"]:
+            found.problems.append(f"{host} runs with outdated files of the volume {name}")
+        else:
+            times = [*map(_utc, one["backups"][:1] + one["backups"][-1:])]
+            backups = f"backups from {' to '.join(times)}" if times else "no backup"
+            found.volumes[name] = f"{one['mb']} MB on {host}, {backups}"
+    if found.volumes[name] == "unknown":
+        found.problems.append(f"no host reports the current files of its volume {name}")
 
 
 def summarise(service: dict[str, Any], answers: status.Answers) -> ServiceStatus:
@@ -94,6 +118,8 @@ def summarise(service: dict[str, Any], answers: status.Answers) -> ServiceStatus
     if not found.replicas and (service["replicas"] or service["scaling"]):
         found.problems.append("no replica runs")
     found.problems += [f"its {kind} does not answer" for kind, text in found.needs.items() if not text]
+    for name in _volumes(service):
+        _add_volume(found, name, answers)
     runs: dict[str, Any] = next(iter(_parts(answers, "schedules").values()), {})
     for name in (one["name"] for one in service.get("schedules", [])):
         found.schedules[name] = _last_run(runs[name]) if name in runs else "unknown"
@@ -108,7 +134,8 @@ def show(inventory: str, name: str, *, as_json: bool) -> int:
     """Print the status of a service and return the exit status."""
     service = playbooks.service(inventory, name)
     own = {kind: need["name"] for kind, need in service["needs"].items() if "from" not in need}
-    answers = status.ask(inventory, "service", name, *(f"{kind}:{need}" for kind, need in own.items()))
+    asked = [*own.items(), *(("volume", one) for one in _volumes(service))]
+    answers = status.ask(inventory, "service", name, *map(":".join, asked))
     found = summarise(service, answers)
     if as_json:
         print(json.dumps({"healthy": not found.problems, **asdict(found)}, indent=2))
@@ -123,6 +150,8 @@ def show(inventory: str, name: str, *, as_json: bool) -> int:
         }
         for label, text in lines.items():
             console.print(f"{label:<9} {text or 'none'}", markup=False)
+        for volume, text in found.volumes.items():
+            console.print(f"volume    {volume}: {text}", markup=False)
         for schedule, text in found.schedules.items():
             console.print(f"schedule  {schedule}: {text}", markup=False)
         for problem in found.problems:

@@ -12,6 +12,10 @@
   ansible.builtin.include_role: {name: host_proxy, tasks_from: drain}
   when: __update_has_proxy
 
+- name: Back up the volumes
+  ansible.builtin.include_role: {name: service, tasks_from: drain_volumes}
+  when: drain is defined and 'app' in group_names and topology_needs.used_by.volume | length > 0
+
 - name: Drain PostgreSQL
   ansible.builtin.include_role: {name: patroni, tasks_from: drain}
   when: "'postgres' in group_names"

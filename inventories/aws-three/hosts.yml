@@ -14,6 +14,8 @@ all:
     app: {children: {node: {}}}
     data: {children: {node: {}}}
     ops: {hosts: {node1: {}, node2: {}}}
+    # The one app host for services with volumes.
+    volumes: {hosts: {node3: {}}}
     fleet_arriving: {hosts: {}}
     fleet_leaving: {hosts: {}}
     # Read replicas of PostgreSQL, in addition to the data hosts. Optional.

@@ -17,6 +17,8 @@ all:
     data: {children: {node: {}}}
     # Logins, images and monitoring. Two are enough.
     ops: {hosts: {node1: {}, node2: {}}}
+    # The one app host for services with volumes.
+    volumes: {hosts: {node3: {}}}
     # Servers for a single job, in addition: read replicas of PostgreSQL, a part of Valkey's keys, and RabbitMQ brokers.
     # All are optional. The total number of brokers must be odd.
     replica: {hosts: {}}

@@ -14,6 +14,8 @@ all:
     app: {children: {node: {}}}
     data: {children: {node: {}}}
     ops: {hosts: {node1: {}, node2: {}}}
+    # The one app host for services with volumes.
+    volumes: {hosts: {node3: {}}}
     # Hosts that scaling adds for a single job.
     replica: {hosts: {}}
     shard: {hosts: {}}

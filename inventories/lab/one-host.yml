@@ -12,6 +12,8 @@ all:
     app: {children: {node: {}}}
     data: {children: {node: {}}}
     ops: {children: {node: {}}}
+    # The one app host for services with volumes.
+    volumes: {hosts: {node1: {}}}
     # Hosts that scaling adds for a single job.
     replica: {hosts: {}}
     shard: {hosts: {}}

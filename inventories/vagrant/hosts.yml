@@ -24,6 +24,8 @@ all:
       hosts:
         app1: {zone: a, address: 192.168.56.65}
         app2: {zone: b, address: 192.168.56.66}
+    # The one app host for services with volumes.
+    volumes: {hosts: {app2: {}}}
     # Read replicas of PostgreSQL, in addition to the data hosts. Optional.
     replica: {hosts: {}}
     # Hosts with a part of Valkey's keys, in addition to the data hosts. Optional.

@@ -61,6 +61,7 @@ class Inventory:
         """Read it."""
         self.folder = folder
         self.hosts: dict[str, Any] = yaml.safe_load((LAB / "nine-hosts.yml").read_text())["all"]["children"]
+        del self.hosts["volumes"]  # it is optional, and would keep a host that a test replaces
         self.everywhere: dict[str, Any] = yaml.safe_load((LAB / "group_vars/all/main.yml").read_text())
         self.everywhere |= {"lab_prefix": PREFIX, **variables(folder / "state")}
         # It is a file of its own, beside which nothing says which hosts were added.

@@ -203,7 +203,7 @@ host_proxy:
     says: ["topology_ports must have `amqps_out: 15471`", "topology_ports must have `valkey_out: 15479`"]
   - change: {egress: [storage]}
     vars: {swift_secret: ""}
-    says: [a service has the egress storage or needs a bucket, Set swift_secret]
+    says: ["a service has the egress storage, needs a bucket or has a volume", Set swift_secret]
   - vars: {host_proxy_replica_slots: 12}
     says: [host_proxy_replica_slots must be between 1 and 9 (it is 12)]
 service:
@@ -220,6 +220,13 @@ service:
       - "`writable` of orders-api must list folders"
       - "`aliases` of orders-api must be for postgres or valkey of its `needs`"
       - the setting DB of orders-api has {needs.postgres.host}
+  - change: {volumes: ["Data:/data"]}
+    says: ["`volumes` of orders-api must be a list such as"]
+  - change: {volumes: ["data:/data/"], writable: [/data], hosts: app, needs: {bucket: {name: volume-data}}}
+    says:
+      - "`volumes` of orders-api has /data, which is already"
+      - uses the name volume-data, which has the backups of a volume
+      - "`hosts` of orders-api must be a group with one app host"
   - change: {schedules: [{name: report, cron: 0 24 * * *, command: [date]}]}
     says: ["`cron` of the schedule report of orders-api is 0 24 * * *, but its hour must have numbers from 0 to 23"]
   - change: {schedules: [{name: report, cron: "@daily", command: [date]}]}

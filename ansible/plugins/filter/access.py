@@ -8,6 +8,8 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import unquote
 
+from ansible_collections.freehold.platform.plugins.filter.service_volumes import read_volumes
+
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 from freehold.secret_versions import current
 
@@ -83,6 +85,7 @@ def _services(inventory: Mapping[str, Any]) -> Iterator[tuple[str, ...]]:
         ]
         rights = [
             *_by_needs(service),
+            *(("volume", one.name, "read" if one.mode == "ro" else USE) for one in read_volumes(service)[0]),
             *_by_values(values, passwords, egress),
             *((*one[:2], one[2] + IN_COMMANDS) for one in _by_values([*map(secrets.get, once)], passwords, egress)),
             *(("secret", name, "read") for name in [*service["secrets"], *own]),

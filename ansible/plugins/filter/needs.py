@@ -12,6 +12,7 @@ from typing import Any
 
 from ansible_collections.freehold.platform.plugins.filter.external import external_needs
 from ansible_collections.freehold.platform.plugins.filter.needs_options import DEAD, OPTIONS, read_needs
+from ansible_collections.freehold.platform.plugins.filter.service_volumes import BUCKET, read_volumes, volume_users
 from ansible_collections.freehold.platform.plugins.filter.task_options import read_task
 
 OWNER = "_owner"
@@ -111,6 +112,18 @@ def _valkey(shared: Shared, numbers: Mapping[str, object]) -> dict[str, Any]:
     }
 
 
+def _add_backups(volumes: Mapping[str, list[str]], buckets: dict[str, Shared]) -> list[str]:
+    """Add a bucket for the backups of each volume, and return a message for each whose name a service has taken."""
+    added = {BUCKET + name: {user: dict[str, Any]() for user in users} for name, users in volumes.items()}
+    problems = [
+        f"`needs.bucket` of {', '.join(buckets[name].options)} uses the name {name}, which has the backups of a volume"
+        for name in added
+        if name in buckets
+    ]
+    buckets |= {name: Shared("bucket", name, users) for name, users in added.items()}
+    return problems
+
+
 def all_needs(services: Sequence[Mapping[str, Any]], url: str, external: object = None) -> dict[str, Any]:
     """Return what the roles create for the needs of these services. `url` is the address that users open."""
     found: dict[str, dict[str, Shared]] = {kind: {} for kind in OPTIONS}
@@ -119,7 +132,7 @@ def all_needs(services: Sequence[Mapping[str, Any]], url: str, external: object 
     for service in (one for one in services if isinstance(one, Mapping)):
         needs, wrong = read_needs(service)
         task, mistakes = read_task(service)
-        problems += wrong + mistakes
+        problems += wrong + mistakes + read_volumes(service)[1]
         numbers[str(service.get("name"))] = service.get("number")
         for kind, options in needs.items():
             if "from" in options:
@@ -127,13 +140,16 @@ def all_needs(services: Sequence[Mapping[str, Any]], url: str, external: object 
             more = {"callbacks": callbacks(service, options, url)} if kind == "login" else {}
             shared = found[kind].setdefault(options["name"], Shared(kind, options["name"]))
             shared.options[str(service.get("name"))] = options | more | {"task": task}
+    volumes = volume_users([one for one in services if isinstance(one, Mapping)])
+    problems += _add_backups(volumes, found["bucket"])
     problems += [text for one in found["valkey"].values() for text in _mixed_clusters(one)]
     databases = [_database(one) for one in found["postgres"].values()]
     queues = [(one.name, *queue) for one in found["rabbitmq"].values() for queue in _queues(one)]
     return {
         "problems": problems + [text for kind in OPTIONS for one in found[kind].values() for text in one.conflicts()],
         "external": outside["ways"],
-        "used_by": {kind: {name: list(one.options) for name, one in found[kind].items()} for kind in OPTIONS},
+        "used_by": {kind: {name: list(one.options) for name, one in found[kind].items()} for kind in OPTIONS}
+        | {"volume": volumes},
         "databases": databases,
         "database_packages": sorted({PACKAGES[e] for one in databases for e in one["extensions"] if e in PACKAGES}),
         "database_users": [{"name": name} for one in databases for name in (one["owner"], one["name"])],

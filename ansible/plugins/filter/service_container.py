@@ -6,10 +6,11 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
+from ansible_collections.freehold.platform.plugins.filter.service_volumes import FOLDER, volume_options
+
 # With an alias, the usual port of a need leads to this one of `topology_ports`.
 USUAL_PORTS = {"postgres": (5432, "postgres_read_write"), "valkey": (6379, "valkey_out")}
 HOST_NAME = r"(?!localhost$)[A-Za-z0-9][A-Za-z0-9_.-]{0,62}"
-FOLDER = r"(?!/(proc|sys|dev|run/secrets)(/|$))(/(?!\.+(/|$))[A-Za-z0-9_.+@-]+)+/?"
 TEMPORARY = "/tmp"  # noqa: S108  (in the container)
 TMPFS = "rw,nosuid,nodev,size=64m,mode=1777"
 FIRST_OPEN_PORT = 1024
@@ -45,6 +46,7 @@ def container_options(service: Mapping[str, Any]) -> list[str]:
     return [
         *(f"--entrypoint={program}" for program in service["entrypoint"][:1]),
         *(f"--tmpfs={folder}:{TMPFS},tmpcopyup" for folder in folders),
+        *volume_options(service),
         *(f"--add-host={name}:{service['gateway']}" for names in service["aliases"].values() for name in names),
         *(["--sysctl=net.ipv4.ip_unprivileged_port_start=0"] if 0 < int(service["port"]) < FIRST_OPEN_PORT else []),
     ]

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
+from ansible_collections.freehold.platform.plugins.filter.service_volumes import GROUP
 from ansible_collections.freehold.platform.plugins.filter.task_options import with_runner
 
 
@@ -13,7 +14,8 @@ def with_defaults(service: dict[str, Any]) -> dict[str, Any]:
     routes = service["routes"]
     if isinstance(routes, list):  # otherwise refused later, with a better message
         routes = [{"path": "/", **route} if isinstance(route, dict) else route for route in routes]
-    optional: dict[str, Any] = {"entrypoint": [], "writable": [], "aliases": {}, "schedules": []}
+    optional: dict[str, Any] = {"entrypoint": [], "writable": [], "volumes": [], "aliases": {}, "schedules": []}
+    optional["hosts"] = GROUP if service.get("volumes") else "app"
     # Inventories of the first release name their first image by its digest, and rely on no deploy after a change.
     optional["deploy_on_change"] = not re.fullmatch(r"[^:]*@sha256:\w*|", str(service.get("image", "")))
     given = {key: value for key, value in service.items() if value is not None or key not in optional}

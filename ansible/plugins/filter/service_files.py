@@ -11,6 +11,7 @@ from typing import Any
 
 from ansible_collections.freehold.platform.plugins.filter.schedules import UNITS, schedule_files
 from ansible_collections.freehold.platform.plugins.filter.service_container import job_options
+from ansible_collections.freehold.platform.plugins.filter.service_volumes import SETTINGS
 from ansible_collections.freehold.platform.plugins.filter.task_options import RUNNER_MB, replica_network
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
@@ -134,8 +135,8 @@ def service_files(
     used = SPARE_FOLDER if step == "accept" else "secrets"
     absent = [] if step in ("accept", "switch") else [f"{HOME}/{one['name']}/{SPARE_FOLDER}" for one in services]
     files: list[dict[str, Any]] = []
-    directories: list[dict[str, Any]] = [{"path": QUADLETS}, {"path": HOME}]
-    purge = [QUADLETS]
+    directories: list[dict[str, Any]] = [{"path": QUADLETS}, {"path": HOME}, {"path": SETTINGS}]
+    purge = [QUADLETS, SETTINGS]
     for service in services:
         name = service["name"]
         home, unit = f"{HOME}/{name}", f"{QUADLETS}/svc-{name}"

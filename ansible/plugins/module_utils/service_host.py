@@ -22,6 +22,7 @@ QUADLETS = "/etc/containers/systemd/freehold"
 HOME = "/etc/freehold/services"
 UNITS = "/etc/systemd/system"
 PROGRAMS = "/usr/local/lib/freehold/replicas"
+VOLUMES, VOLUME_SETTINGS = "/var/lib/freehold-volumes", "/etc/freehold/volumes"
 NETWORKS = "/etc/containers/networks"
 # A process that starts or stops replicas holds this lock: a playbook, or the program replicas.py.
 LOCK = "/run/freehold-replicas.lock"
@@ -48,6 +49,11 @@ def remembered_spread() -> dict[str, Any]:
         with open(REMEMBERED, encoding="utf-8") as file:
             known |= json.load(file)
     return known
+
+
+def open_volumes() -> list[str]:
+    """Return the volumes that services of this host may use. A copy that an operator has made there is none."""
+    return sorted(one.stem for one in Path(VOLUME_SETTINGS).glob("*.json") if Path(VOLUMES, one.stem, "open").exists())
 
 
 @contextmanager

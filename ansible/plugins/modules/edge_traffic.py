@@ -37,6 +37,7 @@ options:
   announce_seconds: {description: Time until clients have forgotten this host., type: int, default: 0}
   bgp: {description: Whether the host announces an address., type: bool, default: false}
   host: {description: The host to be spared., type: str}
+  ignored: {description: Services that may be down with that host., type: list, elements: str, default: []}
 """
 
 # HAProxy closes a connection that has been idle for a minute. Those that last longer are streams, or use HTTP/2.
@@ -72,13 +73,13 @@ def drain(parameters: dict[str, Any]) -> None:
             run("systemctl", "stop", "haproxy")
 
 
-def needed_by(path: str, host: str) -> list[str]:
-    """Return the backends in which no other host is up than this one."""
+def needed_by(path: str, host: str, ignored: list[str]) -> list[str]:
+    """Return the backends in which no other host is up than this one, except those of the ignored services."""
     up: dict[str, list[str]] = {}
     for row in statistics(path):
         if row["svname"] not in {"FRONTEND", "BACKEND"} and row["status"].startswith("UP") and row["check_status"]:
             up.setdefault(row["pxname"], []).append(row["svname"])
-    return [backend for backend, hosts in up.items() if hosts == [host]]
+    return [backend for backend, hosts in up.items() if hosts == [host] and backend.partition("_")[0] not in ignored]
 
 
 def main() -> None:
@@ -92,10 +93,11 @@ def main() -> None:
             "announce_seconds": {"type": "int", "default": 0},
             "bgp": {"type": "bool", "default": False},
             "host": {"type": "str"},
+            "ignored": {"type": "list", "elements": "str", "default": []},
         },
         required_if=[("state", "drained", ["ports"]), ("state", "spared", ["host"])],
     )
-    state, path, host = (module.params[name] for name in ("state", "socket", "host"))
+    state, path, host, ignored = (module.params[name] for name in ("state", "socket", "host", "ignored"))
     try:
         if state == "drained":
             drain(module.params)
@@ -104,9 +106,10 @@ def main() -> None:
             tell(path, "clear map virt@edge")
             if module.params["announce_seconds"]:
                 tell(path, "clear map virt@checks")
-        elif not wait_for(lambda: not needed_by(path, host), SPARE_SECONDS, pause=1):
+        elif not wait_for(lambda: not needed_by(path, host, ignored), SPARE_SECONDS, pause=1):
+            alone = ", ".join(needed_by(path, host, ignored))
             module.fail_json(
-                msg=f"{host} is not stopped, because no other host answers for {', '.join(needed_by(path, host))}. "
+                msg=f"{host} is not stopped, because no other host answers for {alone}. "
                 "Run a second replica on another host, or allow downtime."
             )
     except OSError as error:

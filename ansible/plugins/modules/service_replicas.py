@@ -8,12 +8,14 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.freehold.platform.plugins.module_utils.service_host import (
+    PROGRAMS,
     FailedError,
     HostProxy,
     Service,
     Units,
     alone,
     difference,
+    open_volumes,
     settle,
     stop_after_last_request,
     wait_ready,
@@ -30,10 +32,11 @@ module: service_replicas
 short_description: Run the replicas of this host's services
 description:
   - C(retired) stops surplus replicas, each after its last request. If a service was removed or has a new number, it
-    stops all its replicas and deletes its network, settings and secrets. Run it before the units are removed.
+    stops all its replicas and deletes its network, settings and secrets. Run it before the units are removed. It
+    closes the volumes that leave this host, and backs up those that move to another.
   - C(running) starts missing replicas and waits until they are ready. It does not touch running ones, but returns the
     services whose replicas run with older files than the host has. For a service without a record, it first runs the
-    one-off container, and records the service when its replicas are ready.
+    one-off container, and records the service when its replicas are ready. It opens the volumes before all that.
   - C(rolled) replaces those older replicas one by one, and returns when the last is ready. If a service has a single
     replica on the host, the host first tells the edges to use other hosts, then finishes its requests. Replicas that an
     interrupted roll left drained take requests again.
@@ -65,6 +68,9 @@ options:
       record: {description: How to reach etcd., type: dict, required: true}
       by: {description: Name of the user who runs this., type: str, required: true}
       schedules: {description: The schedules of each service. C(running) starts their timers., type: dict}
+      volumes: {description: The volumes of this host with their services., type: dict}
+      all_volumes: {description: Names of the volumes of all hosts., type: list, elements: str}
+      from_backup: {description: Whether a volume may start with any last backup of another host., type: bool}
       socket: {description: Runtime socket of the host proxy., type: path, required: true}
       ready_seconds: {type: int, required: true}
       announce_seconds: {type: int, required: true}
@@ -108,6 +114,7 @@ class Host:
         ]
         self._schedules: dict[str, list[dict[str, str]]] = platform["schedules"]
         self._timers = Timers(module.run_command, (one for each in self._schedules.values() for one in each))
+        self._volumes: dict[str, list[str]] = platform["volumes"]
         self.did: list[str] = []
         self.stale: list[str] = []
 
@@ -116,6 +123,9 @@ class Host:
         if state == "pulled":
             if moved := [one.name for one in self._services if self._units.has_moved(one)]:
                 raise FailedError(f"`kind` or `number` of {', '.join(moved)} has changed. Run `make converge` first.")
+            names, opened = {one.name for one in self._services}, open_volumes()
+            if new := [name for name, users in self._volumes.items() if name not in opened and names & set(users)]:
+                raise FailedError(f"This host does not have the volume {new[0]} yet. Run `make converge` first.")
             self._pull()
         elif state == "prepared":
             self._pull()
@@ -169,7 +179,29 @@ class Host:
             if self._do(f"ran {service.one_off}"):
                 self._units.start(service.one_off)
 
+    def _volume(self, *words: str) -> list[str]:
+        """Run the program for volumes, and return what it has changed."""
+        code, out, err = self._module.run_command([f"{PROGRAMS}/volumes.py", *words])
+        if code:
+            raise FailedError(f"{words[0]} of the volume {words[1]} failed: {err.strip()}")
+        return [line.strip() for line in out.splitlines()]
+
+    def _open_volumes(self) -> None:
+        for name in self._volumes:
+            if not self._module.check_mode:
+                self.did += self._volume("open", name, *["force"] * self._module.params["platform"]["from_backup"])
+            elif name not in open_volumes():
+                self.did.append(f"opened the volume {name}")
+
+    def _close_volumes(self) -> None:
+        for name in open_volumes():
+            if name not in self._volumes and self._do(f"closed the volume {name}"):
+                moves = name in self._module.params["platform"]["all_volumes"]
+                for warning in self._volume("close", name, *["moves"] * moves):
+                    self._module.warn(warning)
+
     def _run(self) -> None:
+        self._open_volumes()
         started = self._units.started()
         wanted = self._wanted()
         missing = [unit for unit in wanted if unit not in started]
@@ -230,6 +262,7 @@ class Host:
         surplus = [unit for unit in self._units.alive() if unit not in wanted]
         if surplus and self._do(f"stopped {', '.join(surplus)}"):
             stop_after_last_request(self._units, self._proxy, self._services, surplus)
+        self._close_volumes()
         for name in sorted(self._units.known() - staying):
             self._remove_timers(name)
             if self._do(f"removed the service {name}"):
@@ -286,6 +319,9 @@ def main() -> None:
                 "record": ARGUMENTS,
                 "by": {"type": "str", "required": True},
                 "schedules": {"type": "dict", "default": {}},
+                "volumes": {"type": "dict", "default": {}},
+                "all_volumes": {"type": "list", "elements": "str", "default": []},
+                "from_backup": {"type": "bool", "default": False},
                 "socket": {"type": "path", "required": True},
                 "ready_seconds": {"type": "int", "required": True},
                 "announce_seconds": {"type": "int", "required": True},

@@ -4,5 +4,7 @@
     state: spared
     socket: "{{ __haproxy_socket }}"
     host: "{{ inventory_hostname }}"
+    # No other host can run them.
+    ignored: "{{ topology_needs.used_by.volume.values() | flatten }}"
   delegate_to: "{{ item }}"
   loop: "{{ groups['edge'] }}"

@@ -67,10 +67,12 @@ __host_proxy_amqp_gateways: >-
      | map(attribute='number')
      | map('regex_replace', '^(.*)$', topology_service_network_prefix ~ '.\1.1') }}
 
+# Loopback is for the backups of volumes, also for the last one of a volume that leaves this host.
 __host_proxy_storage_gateways: >-
   {{ __host_proxy_services | selectattr('egress', 'contains', 'storage')
      | map(attribute='number')
-     | map('regex_replace', '^(.*)$', topology_service_network_prefix ~ '.\1.1') }}
+     | map('regex_replace', '^(.*)$', topology_service_network_prefix ~ '.\1.1')
+     + (['127.0.0.1'] if topology_needs.used_by.volume and 'app' in group_names else []) }}
 
 # Stores for traces and logs on this host, and the one for traces wherever it is.
 __host_proxy_stores: "{{ topology_stores | selectattr('hosts', 'contains', inventory_hostname) }}"
@@ -105,8 +107,8 @@ __host_proxy_rules:
     msg: "Published ports: {{ topology_tcp.problems | join('. ') }}."
   - that: topology_storage_hosts | length > 0 or __host_proxy_storage_gateways | length == 0
     msg: >-
-      services: a service has the egress storage or needs a bucket, but no host stores buckets. Set swift_secret
-      (docs/how-to/buckets.md).
+      services: a service has the egress storage, needs a bucket or has a volume, but no host stores buckets. Set
+      swift_secret (docs/how-to/buckets.md).
   - that: "'amqps_out' in topology_ports or __host_proxy_amqp_gateways | length == 0"
     msg: "topology_ports must have `amqps_out: 15471` for services that need RabbitMQ."
   - that: "'valkey_out' in topology_ports or topology_own_valkeys | length == 0"

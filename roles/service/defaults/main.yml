@@ -2,5 +2,6 @@
 service_ready_seconds: 60
 service_announce_seconds: 2
 service_deploying: []
+service_volumes_from_backup: false
 service_secrets: {}
 needs_secret: ""

@@ -25,6 +25,12 @@ argument_specs:
         type: list
         elements: str
         default: []
+      service_volumes_from_backup:
+        description: >-
+          Whether a volume may move without its old host, and lose what has changed since its last backup. Set it for
+          one run.
+        type: bool
+        default: false
       service_secrets:
         description: >-
           The versions of each service's own secrets. C(freehold secrets set) keeps them in the vault. Do not set it

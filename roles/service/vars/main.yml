@@ -75,6 +75,16 @@ __service_needs_from:
   bucket_keys: "{{ topology_bucket_keys }}"
   valkey_addresses: "{{ topology_valkey_hosts | map('extract', topology_addresses) }}"
   external: "{{ external }}"
+__service_volume_files: >-
+  {{ __service_here | freehold.platform.volume_files(__service_pre_deploy_images, topology_bucket_keys,
+                                                     __service_volume_settings)
+     if topology_needs.used_by.volume else [] }}
+__service_volume_settings:
+  host: "{{ inventory_hostname }}"
+  registry: "{{ __service_registry }}"
+  storage: "http://127.0.0.1:{{ topology_ports.storage_out }}"
+  minutes: "{{ backup_minutes | default(60) }}"
+  keep_days: "{{ backup_keep_days | default(14) }}"
 # Only site.yml removes files, after it has stopped the containers that use them.
 __service_purge: []
 __service_absent: []
@@ -116,7 +126,8 @@ __service_clashes: >-
 __service_problems: >-
   {{ __service_all | map('freehold.platform.container_problems') | flatten
      + __service_all | map('freehold.platform.placeholder_problems') | flatten
-     + __service_all | map('freehold.platform.schedule_problems') | flatten }}
+     + __service_all | map('freehold.platform.schedule_problems') | flatten
+     + __service_all | freehold.platform.volume_host_problems(groups) }}
 
 __service_rules:
   - that: __service_problems | length == 0
@@ -251,6 +262,10 @@ __service_keeper_files:
   - {copy: task_queue.py, dest: "{{ __service_keeper_dir }}/task_queue.py"}
   - {copy: task_run.py, dest: "{{ __service_keeper_dir }}/task_run.py"}
   - {copy: task_runner.py, dest: "{{ __service_keeper_dir }}/task_runner.py"}
+  - {copy: volumes.py, dest: "{{ __service_keeper_dir }}/volumes.py", mode: "0755"}
+  - {copy: volume_bucket.py, dest: "{{ __service_keeper_dir }}/volume_bucket.py"}
+  - {src: volumes.service.j2, dest: /etc/systemd/system/freehold-volumes.service}
+  - {src: volumes.timer.j2, dest: /etc/systemd/system/freehold-volumes.timer}
   - {module_utils: service_host.py, dest: "{{ __service_keeper_dir }}/service_host.py"}
   - {module_utils: service_record.py, dest: "{{ __service_keeper_dir }}/service_record.py"}
   - {src: replicas.service.j2, dest: /etc/systemd/system/freehold-replicas.service}
@@ -265,6 +280,9 @@ __service_platform:
   record: "{{ __service_record }}"
   by: "{{ __service_by }}"
   schedules: "{{ __service_schedules }}"
+  volumes: "{{ __service_here | freehold.platform.volume_users if topology_needs.used_by.volume else {} }}"
+  all_volumes: "{{ topology_needs.used_by.volume | list }}"
+  from_backup: "{{ service_volumes_from_backup | bool or recover | default(false) | bool }}"
   socket: /run/host-proxy/admin.sock
   ready_seconds: "{{ service_ready_seconds }}"
   announce_seconds: "{{ service_announce_seconds }}"

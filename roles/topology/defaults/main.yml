@@ -330,7 +330,7 @@ services: "{{ topology_application.services | default([]) }}"
 topology_compose_services: {}
 # All these services with all keys, for roles to read.
 topology_services: >-
-  {{ [{'archive': '', 'hosts': 'app', 'replicas': 1, 'port': 0, 'health': '', 'metrics': '',
+  {{ [{'archive': '', 'replicas': 1, 'port': 0, 'health': '', 'metrics': '',
        'drain_seconds': 10, 'memory_mb': 256, 'cpus': 1.0, 'settings': {}, 'secrets': [], 'egress': [],
        'command': [], 'pre_deploy': [], 'pre_deploy_secrets': [], 'routes': [], 'scaling': {}}]
      | product(services | freehold.platform.with_compose(topology_compose_services, topology_application)

@@ -809,7 +809,7 @@ argument_specs:
         type: list
         elements: dict
         default: >-
-          {{ [{'archive': '', 'hosts': 'app', 'replicas': 1, 'port': 0, 'health': '', 'metrics': '',
+          {{ [{'archive': '', 'replicas': 1, 'port': 0, 'health': '', 'metrics': '',
                'drain_seconds': 10, 'memory_mb': 256, 'cpus': 1.0, 'settings': {}, 'secrets': [], 'egress': [],
                'command': [], 'pre_deploy': [], 'pre_deploy_secrets': [], 'routes': [], 'scaling': {}}]
              | product(services | freehold.platform.with_compose(topology_compose_services, topology_application)
@@ -1001,7 +1001,7 @@ argument_specs:
             type: raw
             default: {}
           hosts:
-            description: Inventory group whose hosts run it.
+            description: Inventory group whose hosts run it. With C(volumes), the default is the group C(volumes).
             type: str
             default: app
           replicas:
@@ -1166,6 +1166,11 @@ argument_specs:
             default: []
           writable:
             description: Folders in which a container can write, next to /tmp. Each holds 64 MB, until it stops.
+            type: list
+            elements: str
+            default: []
+          volumes:
+            description: Folders whose files stay, each as C(NAME:FOLDER) (docs/how-to/volumes.md).
             type: list
             elements: str
             default: []

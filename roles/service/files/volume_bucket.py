@@ -1,0 +1,133 @@
+"""The backups of one volume: a repository of restic in the volume's own bucket."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import subprocess
+from dataclasses import dataclass
+from datetime import datetime
+from pathlib import Path
+from typing import Any
+
+from service_host import FailedError
+
+NO_REPOSITORY = 10
+# A file that is deleted during a backup cannot be read.
+INCOMPLETE = 3
+# Only a snapshot with a tag that starts like this shows all files at one moment.
+COPY = "copy="
+# Its host has closed the volume, so that no file is newer.
+LAST = "last"
+# restic ends with status 0 after these warnings.
+LEFT_OUT = re.compile("ignoring|could not load", re.IGNORECASE)
+
+
+class NoRepositoryError(FailedError):
+    """The bucket is empty."""
+
+
+@dataclass(frozen=True, order=True)
+class Snapshot:
+    """A backup. `copy` names the folder that it is of: a folder that replaces another has a name that sorts later."""
+
+    copy: str
+    time: float
+    id: str
+    is_last: bool
+
+    @property
+    def host(self) -> str:
+        """Return the host that has made it."""
+        return self.copy.partition("-")[2]
+
+
+class Bucket:
+    """The repository. It has no password: the bucket has a key, and the second place of the backups is encrypted."""
+
+    def __init__(self, settings: dict[str, Any]) -> None:
+        self._environment = {
+            "PATH": os.defpath,
+            "RESTIC_REPOSITORY": f"s3:{settings['storage']}/{settings['bucket']}",
+            "RESTIC_CACHE_DIR": "/var/cache/freehold-volumes",
+            "AWS_ACCESS_KEY_ID": f"{settings['bucket']}:freehold",
+            "AWS_SECRET_ACCESS_KEY": settings["key"],
+            # Each file that restic uploads waits here. /tmp is in memory.
+            "TMPDIR": "/var/tmp",  # noqa: S108
+        }
+
+    def _restic(self, *words: str, cwd: Path = Path("/"), seconds: float | None = None, is_urgent: bool = False) -> str:
+        command = [*([] if is_urgent else ["nice", "-n", "19"]), "restic", "--insecure-no-password", "--quiet", *words]
+        try:
+            done = subprocess.run(
+                command,
+                capture_output=True,
+                errors="replace",
+                check=False,
+                cwd=cwd,
+                env=self._environment,
+                timeout=seconds,
+            )
+        except subprocess.TimeoutExpired:
+            raise FailedError(f"restic {words[0]} has not ended after {seconds} s") from None
+        if done.returncode == INCOMPLETE and words[0] == "backup":
+            return ""
+        if done.returncode or (words[0] in ("snapshots", "tag") and LEFT_OUT.search(done.stderr)):
+            kind = NoRepositoryError if done.returncode == NO_REPOSITORY else FailedError
+            raise kind(f"restic {words[0]}: {' '.join(done.stderr.split())[-1000:]}")
+        return done.stdout
+
+    def _listed(self) -> list[dict[str, Any]]:
+        # Without a limit, restic would try for a quarter of an hour.
+        return list(json.loads(self._restic("snapshots", "--no-lock", "--json", seconds=90, is_urgent=True)))
+
+    def snapshots(self) -> list[Snapshot]:
+        """Return the backups, the current one last. An empty bucket gets a repository."""
+        try:
+            listed = self._listed()
+        except NoRepositoryError:
+            self._restic("init", is_urgent=True)
+            return []
+        return sorted(
+            Snapshot(
+                tag.removeprefix(COPY), datetime.fromisoformat(one["time"]).timestamp(), one["id"], LAST in one["tags"]
+            )
+            for one in listed
+            for tag in one.get("tags", [])
+            if tag.startswith(COPY)
+        )
+
+    def unlock(self) -> None:
+        """Remove the locks of runs that were interrupted. Only the host that has the volume may do this."""
+        self._restic("unlock", "--remove-all", is_urgent=True)
+
+    def repair(self) -> None:
+        """Let later backups not rely on data that is missing, as in a copy of the bucket that was interrupted."""
+        self._restic("repair", "index", is_urgent=True)
+
+    def draft(self, folder: Path, seconds: float | None = None) -> str:
+        """Upload a folder, and return the ID of a snapshot that does not count yet; nothing if it lacks a file.
+
+        With `seconds`, it is urgent.
+        """
+        options = ("--json", "--group-by=", "--tag=draft")
+        printed = self._restic(
+            "backup", *options, folder.name, cwd=folder.parent, seconds=seconds, is_urgent=bool(seconds)
+        )
+        return printed and str(json.loads(printed.splitlines()[-1])["snapshot_id"])
+
+    def confirm(self, draft: str, copy: str, *, is_last: bool = False) -> None:
+        """Make a draft a backup."""
+        self._restic("tag", f"--set={COPY}{copy}", *[f"--set={LAST}"] * is_last, draft, is_urgent=True)
+
+    def fetch(self, snapshot: Snapshot, folder: Path) -> None:
+        """Put the folder of a backup into another folder."""
+        self._restic("restore", "--no-lock", "--sparse", f"--target={folder}", snapshot.id, is_urgent=True)
+
+    def tidy(self, days: int) -> None:
+        """Delete drafts and old backups, and read a part of the rest."""
+        if drafts := [one["id"] for one in self._listed() if "draft" in one.get("tags", [])]:
+            self._restic("forget", *drafts)
+        self._restic("forget", "--group-by=", "--keep-within=1d", f"--keep-within-daily={days}d", "--prune")
+        self._restic("check", "--read-data-subset=10%")

@@ -1,0 +1,220 @@
+"""The files of a volume outlast containers, mistakes and their host (docs/how-to/volumes.md)."""
+
+from __future__ import annotations
+
+import json
+import re
+import time
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+import httpx
+import pytest
+
+from freehold import paths, up
+from freehold.service_volumes import PROGRAM
+from tests.support import deploys, health, images, people, watch
+from tests.support.commands import freehold
+from tests.support.needs import asked, converge, eventually, inside, variables_file
+from tests.support.site import Site
+
+pytestmark = pytest.mark.slow("twenty minutes", "volumes")
+
+WEB, READER, VOLUME = "keeper", "reader", "kept"
+HOME, SECONDS = f"/var/lib/freehold-volumes/{VOLUME}", 900
+SETTINGS = f"/etc/freehold/volumes/{VOLUME}.json"
+ROUTE = {"path": "/kept/", "timeout_ms": 30_000}
+LISTING = "find /data -printf '%p %y %U %G %m %l %s\\n' | grep -v ' d ' | sort; stat -c '%u %a' /data /data/empty"
+
+
+@dataclass(frozen=True)
+class Placed:
+    """Two services with one volume."""
+
+    site: Site
+    archive: Path
+
+    @property
+    def groups_file(self) -> Path:
+        """Return a file of the inventory with a group for each app host."""
+        return paths.inventory(self.site.inventory) / "test-volumes.yml"
+
+    def on(self, host: str) -> None:
+        common = {
+            "image": WEB,
+            "archive": str(self.archive),
+            "memory_mb": 64,
+            "drain_seconds": 1,
+            "hosts": f"on_{host}",
+        }
+        web = {"name": WEB, "port": 8000, "command": ["python3", "/program.py"], "routes": [ROUTE]}
+        reader = {"name": READER, "replicas": 0, "volumes": [f"{VOLUME}:/data:ro"]}
+        added = [common | web | {"volumes": [f"{VOLUME}:/data"]}, common | reader]
+        variables = {"services": "{{ topology_order_services + added }}", "added": added}
+        variables_file(self.site).write_text(json.dumps(variables), "utf-8")
+
+
+@pytest.fixture(scope="module", autouse=True)
+def placed(site: Site, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Placed]:
+    folder = tmp_path_factory.mktemp("volumes")
+    (folder / "data").mkdir()
+    (folder / "data/first").write_text("from the image", "utf-8")
+    added = {"program.py": Path(__file__).with_name("volume_program.py"), "data": folder / "data"}
+    images.variant(site.lab.state / "artifacts/orders.tar", folder / "image.tar", WEB, added, User="0")
+    made = Placed(site, folder / "image.tar")
+    made.groups_file.write_text(json.dumps({f"on_{one}": {"hosts": {one: {}}} for one in site.groups["app"]}), "utf-8")
+    try:
+        made.on(site.groups["app"][0])
+        converge()
+        yield made
+    finally:
+        variables_file(site).unlink(missing_ok=True)
+        made.groups_file.unlink()
+
+
+@pytest.fixture
+def client(site: Site) -> Iterator[httpx.Client]:
+    with people.browser(site) as opened:
+        yield opened
+
+
+def put(client: httpx.Client, name: str, text: str) -> None:
+    client.put(f"/kept/{name}", content=text).raise_for_status()
+
+
+def shell(service: str, command: str, stdin: str = "") -> str:
+    return freehold("run", service, "--", "sh", "-c", command, stdin=stdin)
+
+
+def restore(to: str) -> str:
+    return freehold("restore", f"--volume={VOLUME}", f"--to={to}", "--confirm=lab", seconds=SECONDS)
+
+
+def test_replicas_commands_and_other_services_have_the_same_files(site: Site, client: httpx.Client) -> None:
+    eventually(client, "/kept/first", "from the image")
+    put(client, "note", "Hello")
+    assert shell(WEB, "cat >>/data/note; stat -c %u /data/note", " again") == "0\n"
+    site.ask(site.groups["app"][0], f"sudo systemctl restart svc-{WEB}@1")
+    eventually(client, "/kept/note", "Hello again")
+    assert re.match("Hello again.*Read-only", shell(READER, "cat /data/note; touch /data/note 2>&1 || true"))
+    assert "/data" not in inside(site, "orders-api", "print(open('/proc/mounts').read())")
+    assert site.ask(site.groups["app"][0], f"stat -c '%U %a' {Path(HOME).parent}") == "root 700\n"
+
+
+def test_status_access_and_prometheus_show_it(site: Site) -> None:
+    assert re.search(rf"volume +{VOLUME}: \d+ MB on {site.groups['app'][0]}, backups from", freehold("status", WEB))
+    assert re.search(rf"volume +{VOLUME} +read\s", freehold("access", READER))
+    age = f'freehold:backup_age_seconds{{part="volume-{VOLUME}"}} < 3600'
+    watch.wait_for(lambda: [] if watch.query(site, age) else [age])
+
+
+def test_a_restore_brings_back_one_moment_and_can_be_undone(site: Site, client: httpx.Client) -> None:
+    """The service writes all the time, so the backup has to pause it."""
+    shell(WEB, "cd /data; head -c 50000000 /dev/urandom >large; touch busy")
+    with asked(site, "GET", "/kept/first", "from the image") as answers:
+        assert f"volume-{VOLUME} (buckets) is done" in freehold("backup", seconds=SECONDS)
+    slowest = max(one.ended - one.sent for one in answers)
+    print(f"backup: {sum(not one.is_right for one in answers)} of {len(answers)} failed, slowest {slowest:.1f} s")
+    assert {one.is_right for one in answers} == {True}
+    then = time.strftime("%Y-%m-%d %H:%M:%S")
+    shell(WEB, "cd /data; rm busy large; echo later >note")
+    with pytest.raises(AssertionError, match="No backup of the volume"):
+        restore("2020-01-01 00:00")
+    printed = restore(then)
+    eventually(client, "/kept/note", "Hello again")
+    shell(WEB, "rm /data/busy; sleep 1")
+    # The service has gone on with `a`.
+    first, last, large = map(int, shell(READER, "cd /data; stat -c %s a z large").split())
+    assert (last > 100, first - last in {0, 1}, large) == (True, True, 50_000_000)
+    restore(printed.split('"')[-2])
+    eventually(client, "/kept/note", "later\n")
+
+
+def test_the_timer_backs_up_and_checks_when_it_is_time(site: Site) -> None:
+    host = site.groups["app"][0]
+
+    def backups_after(command: str) -> int:
+        site.ask(host, f"sudo sh -c 'cd {HOME}; {command}; systemctl start freehold-volumes'")
+        return len(json.loads(site.ask(host, f"sudo {PROGRAM} show {VOLUME}"))["backups"])
+
+    assert site.ask(host, "systemctl is-enabled freehold-volumes.timer") == "enabled\n"
+    assert backups_after("true") + 1 == backups_after("touch -d -25hours backed-up paused checked")
+    assert site.ask(host, f"sudo find {HOME}/checked -mmin -5")
+
+
+def test_a_drain_makes_a_backup_that_an_empty_host_starts_with(site: Site, client: httpx.Client) -> None:
+    host = site.groups["app"][0]
+    put(client, "note", "before the drain")
+    freehold("drain", host, seconds=SECONDS)
+    try:
+        site.ask(host, f"sudo mv {HOME} {HOME}.lost")
+        converge()
+    finally:
+        freehold("resume", seconds=SECONDS)
+        site.ask(host, f"sudo rm -r {HOME}.lost")
+    with people.browser(site) as again:
+        eventually(again, "/kept/note", "before the drain")
+
+
+def test_a_move_loses_nothing(site: Site, placed: Placed, client: httpx.Client) -> None:
+    shell(WEB, "cd /data; mkdir -m 700 empty; ln -s /etc/passwd link; echo é >'odd \"name'; chmod 4750 odd*")
+    before, host = shell(READER, LISTING), site.groups["app"][1]
+    placed.on(host)
+    status, printed = deploys.run(WEB, WEB, placed.archive)
+    assert status
+    assert f"does not have the volume {VOLUME} yet" in " ".join(printed.split())
+    with asked(site, "GET", "/kept/first", "from the image") as answers:
+        converge()
+    failed = [one.sent for one in answers if not one.is_right]
+    print(f"move: down for {max(failed) - min(failed):.0f} s")
+    assert shell(READER, LISTING) == before
+    assert f"MB on {host}," in freehold("status", WEB)
+
+
+def test_another_host_takes_over_and_the_old_files_never_return(
+    site: Site, placed: Placed, client: httpx.Client
+) -> None:
+    new, dead, other = site.groups["app"]
+    put(client, "note", "on the second host")
+    site.ask(dead, f"sudo {PROGRAM} back-up")
+    put(client, "note", "in no backup")
+    site.ask(dead, "sync")
+    # The next host has not had the volume's settings since the move.
+    site.ask(new, f"sudo tee {SETTINGS} >/dev/null", site.ask(dead, f"sudo cat {SETTINGS}").replace(dead, new))
+    site.lab.power_cut(dead)
+    try:
+        placed.on(new)
+        time.sleep(30)  # until PostgreSQL has a primary
+        assert f"{dead} may have newer files" in site.ask(new, f"sudo {PROGRAM} open {VOLUME} 2>&1 || true")
+        recap, _, printed = deploys.converge("--limit", f"!{dead}", "-e", "service_volumes_from_backup=true")
+        assert {name: one.failed for name, one in recap.items()} == {new: 0, other: 0}, deploys.complaint(printed)
+        with people.browser(site) as again:
+            eventually(again, "/kept/note", "on the second host")
+            put(again, "note", "after the power cut")
+    finally:
+        site.lab.power_on(dead)
+    noticed, log = f"{new} has the current files", "sudo journalctl --boot --unit=freehold-volumes"
+    watch.wait_for(lambda: [] if noticed in str(site.ask_all([dead], log)[dead]) else ["it runs with outdated files"])
+    assert site.ask(dead, f"systemctl is-active svc-{WEB}@1 || true") == "inactive\n"
+    converge()
+    health.wait_until_whole(site)
+    freehold("status", WEB)
+    assert shell(READER, "cat /data/note") == "after the power cut"
+    assert site.ask(dead, f"sudo cat {HOME}/closed/data/note") == "in no backup"
+    assert converge() == set()
+
+
+def test_the_files_stay_until_their_deletion_is_confirmed(site: Site) -> None:
+    def deletes() -> bool:
+        recap = up.play(site.inventory, "remove", variables={"service": VOLUME, "confirm": "lab"})
+        return any(seen.changed for seen in recap.values())
+
+    host = site.groups["app"][0]
+    assert not deletes()
+    variables_file(site).unlink()
+    converge()
+    assert site.ask(host, f"sudo cat {HOME}/closed/data/note") == "after the power cut"
+    assert "freehold-volumes" not in site.ask(host, "systemctl list-timers; sudo ls /etc/freehold/volumes")
+    assert [deletes(), deletes()] == [True, False]
+    assert set(site.ask_all(site.groups["app"], f"sudo test -e {HOME} || echo gone").values()) == {"gone\n"}
