@@ -18,7 +18,7 @@ def attach(job: Service, applications: Sequence[Service]) -> None:
     waiting = [one for one in applications if one.dependencies.get(job.key) == COMPLETED]
     fitting = [one for one in waiting if (one.source, one.words("entrypoint")) == (job.source, job.words("entrypoint"))]
     job.outcome = "runs once"
-    folders = volumes.writable(job)
+    folders = volumes.folders(job)
     if not fitting or not job.words("command"):
         job.problems.append(
             "To become a `pre_deploy`, it needs a `command`, and the image and entrypoint of an application that waits "
@@ -37,8 +37,11 @@ def attach(job: Service, applications: Sequence[Service]) -> None:
         for name, value in job.environment.items():
             if one.environment.setdefault(name, value) != value:
                 job.problems.append(f"environment: {name} differs from that of {one.key}. Give both the same value.")
-        for folder in set(folders) - set(volumes.writable(one)):
+        theirs = volumes.folders(one)
+        for folder in set(folders.writable) - set(theirs.writable):
             job.problems.append(f"volumes: it gets the folders of {one.key}. Make {folder} writable there too.")
+        for item in set(folders.volumes) - set(theirs.volumes):
+            job.problems.append(f"volumes: it gets the folders of {one.key}. Mount {item} there too.")
 
 
 def _commands(service: Service) -> dict[str, str]:

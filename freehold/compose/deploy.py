@@ -81,8 +81,9 @@ def _add_images(plan: Plan, work: up.Run, folder: Path) -> set[Path]:
                 prerequisites.ensure({"podman": "podman"}, current, work.log("prerequisites"))
                 saved[one.source] = images.save(one.source, one.name, folder, current, work.log(f"image-{one.name}"))
         image = saved[one.source]
+        mounted = [item.split(":")[1] for item in one.entry.get("volumes", [])]
         for declared in image.volumes:
-            if declared not in (volumes.TEMPORARY, *one.entry.get("writable", [])):
+            if declared not in (volumes.TEMPORARY, *one.entry.get("writable", []), *mounted):
                 raise UserError(f"The image of {one.key} declares a volume: {volumes.refusal(declared)}")
         one.entry["image"] = f"{plan.project}@{image.digest}"
         one.entry["archive"] = record.archive(image.archive.relative_to(work.state))

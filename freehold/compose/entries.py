@@ -32,13 +32,20 @@ def fill(service: Service, stores: Sequence[Store], groups: Mapping[str, int]) -
         "egress": ["names", "internet"],
         **ports.web_keys(service),
     }
-    entry["replicas"] = _replicas(service, groups)
+    folders = volumes.folders(service)
+    group = extension.text("hosts") or (volumes.GROUP if folders.volumes else "app")
+    if folders.volumes:
+        volumes.check_host(service, group, groups)
+    elif not groups.get(group):
+        raise extension.wrong("hosts", f"a group of the inventory with hosts (it is {group})")
+    entry["replicas"] = _replicas(service, 1 if folders.volumes else groups[group])
     limits = service.fields.below("deploy").below("resources").below("limits")
     optional = {
         **{key: service.words(key) for key in settings.COMMANDS},
         "memory_mb": limits.mebibytes("memory") or service.fields.mebibytes("mem_limit"),
         "cpus": limits.number("cpus") or service.fields.number("cpus"),
-        "writable": volumes.writable(service),
+        "writable": folders.writable,
+        "volumes": folders.volumes,
         "needs": _needs(service, stores),
         "aliases": {store.kind: store.service.hosts for store in stores if store.kind != "rabbitmq"},
         "settings": settings.split(service),
@@ -87,11 +94,8 @@ def _needs(service: Service, stores: Sequence[Store]) -> dict[str, Any]:
     return needs | {kind: needs.get(kind, {}) | _typed(given.below(kind).values) for kind in given.values}
 
 
-def _replicas(service: Service, groups: Mapping[str, int]) -> int:
+def _replicas(service: Service, hosts: int) -> int:
     """Return the replicas on each host. Compose counts all of them."""
-    group = service.extension.text("hosts") or "app"
-    if not (hosts := groups.get(group)):
-        raise service.extension.wrong("hosts", f"a group of the inventory with hosts (it is {group})")
     whole = ("[0-9]{1,6}", "a whole number")
     wanted = int(service.fields.below("deploy").text("replicas", *whole) or service.fields.text("scale", *whole) or 1)
     each = math.ceil(wanted / hosts)

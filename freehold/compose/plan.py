@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from freehold.compose import dependencies, entries, images, keys, ports, settings, stores
+from freehold.compose import dependencies, entries, images, keys, ports, settings, stores, volumes
 from freehold.compose.document import Document
 from freehold.compose.fields import Fields
 from freehold.compose.service import Service, slug
@@ -64,7 +64,7 @@ def make(document: Document, inventory: Inventory) -> Plan:
     if not re.fullmatch(NAME, project):
         raise top.wrong("name", f"set to at most 40 characters that start with a letter (it is `{project}`)")
     given = top.below("services")
-    services = [Service(key, f"{project}-{slug(key)}", given.below(key), document) for key in given.values]
+    services = [Service(key, f"{project}-{slug(key)}", given.below(key), document, project) for key in given.values]
     plan = Plan(project, services, inventory.projects.get(project, []))
     profiles = {one.strip() for one in variables.values.get("COMPOSE_PROFILES", "").split(",")}
     active = {one.key: one for one in services if _is_active(one, profiles)}
@@ -78,6 +78,7 @@ def make(document: Document, inventory: Inventory) -> Plan:
         more = [store for store in unnamed if all(store.kind != other.kind for other in found)]
         entries.fill(one, found + more, inventory.groups)
     _check_clashes(plan, inventory)
+    _check_volumes(plan)
     _check_file(plan, document)
     return plan
 
@@ -138,6 +139,19 @@ def _check_clashes(plan: Plan, inventory: Inventory) -> None:
             store.service.problems.append(
                 "The variables name several databases in it, but it becomes one. Add a service for each database."
             )
+
+
+def _check_volumes(plan: Plan) -> None:
+    """Report volumes that get the same name, and those of the last deploy that no service mounts."""
+
+    def names(found: Iterable[Mapping[str, Any]]) -> set[str]:
+        return {item.partition(":")[0] for one in found for item in one.get("volumes", [])}
+
+    if left := sorted(names(plan.previous) - names(one.entry for one in plan.applications)):
+        plan.notes.append(f"No service mounts the volume {', '.join(left)} any more. Its files stay.")
+    sources = {mount.source for one in plan.applications for mount in volumes.mounts(one) if mount.kind == "volume"}
+    if alike := sorted(one for one in sources if sum(slug(other) == slug(one) for other in sources) > 1):
+        plan.problems.append(f"volumes: {' and '.join(alike)} would get the same name. Rename one of them.")
 
 
 def _check_file(plan: Plan, document: Document) -> None:

@@ -7,15 +7,13 @@ from collections.abc import Iterator
 from freehold.compose.plan import Plan
 from freehold.compose.service import Service
 
-LIMITS = (
-    "Replicas have no capabilities, and write only to /tmp and `writable` folders.",
-    "Outside the platform, they reach only port 443 of public addresses, unless you set `egress`.",
-)
+LIMITS = "Replicas have no capabilities, and write only to /tmp, volumes and `writable` folders."
+EGRESS = {"names": "name servers", "internet": "port 443 of public addresses"}
 
 
 def text(plan: Plan) -> str:
     """Return the plan as users read it."""
-    lines = [f"Plan for {plan.project}", *_remarks([*LIMITS, *plan.notes], plan.problems)]
+    lines = [f"Plan for {plan.project}", *_remarks([LIMITS, *plan.notes], plan.problems)]
     for one in plan.services:
         kind = "web service" if one.entry.get("routes") else "service" if one.problems else "worker"
         lines += ["", f"{one.key}: {one.outcome or f'{kind} {one.name}'}"]
@@ -37,12 +35,19 @@ def _remarks(notes: list[str], problems: list[str]) -> list[str]:
 def _facts(service: Service) -> Iterator[tuple[str, object]]:
     entry = service.entry
     yield "image", f"built in {service.source.context}" if service.source.context else service.source.image
-    count = "by load" if entry.get("scaling") else f"{entry['replicas']} on each host"
+    count = (
+        "by load"
+        if entry.get("scaling")
+        else f"{entry['replicas']} on {'one' if entry.get('volumes') else 'each'} host"
+    )
     yield "replicas", f"{count}, each with {entry.get('memory_mb', 256)} MB and {entry.get('cpus', 1)} CPU"
     for route in entry["routes"]:
         yield "route", f"{route.get('host', '')}{route['path']} is public, and leads to port {entry.get('port')}"
     yield "ready", entry.get("health") or ("when its port is open" if entry["routes"] else "after 5 s")
     yield "needs", ", ".join(entry.get("needs", {}))
+    egress = entry["egress"] if isinstance(entry["egress"], list) else [entry["egress"]]
+    yield "reaches", ", ".join(["its needs", *(EGRESS.get(str(name), str(name)) for name in egress)])
+    yield "volumes", ", ".join(entry.get("volumes", []))
     yield "writable", ", ".join(entry.get("writable", []))
     settings = entry.get("settings", {})
     yield "settings", ", ".join(name for name, value in settings.items() if "{needs." not in value)

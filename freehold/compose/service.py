@@ -35,6 +35,7 @@ class Service:
     name: str
     fields: Fields
     document: Document
+    project: str
     outcome: str = ""
     source: Source = Source()
     entry: dict[str, Any] = field(default_factory=dict)

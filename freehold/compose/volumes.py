@@ -1,13 +1,18 @@
-"""Volumes of an application. Replicas keep no files, so a volume that may hold data stops the deploy."""
+"""What an application mounts. A named volume stays a volume; any other mount that may hold data stops the deploy."""
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
 from pathlib import PurePosixPath
 
-from freehold.compose.service import ONLY_LOCAL, Service
+from freehold.compose.fields import Fields
+from freehold.compose.service import ONLY_LOCAL, Service, slug
 
 TEMPORARY = "/tmp"  # noqa: S108  (in the container, which always has it)
+# The group whose host runs services with volumes, unless they name another.
+GROUP = "volumes"
 
 
 @dataclass(frozen=True)
@@ -17,39 +22,67 @@ class Mount:
     kind: str
     source: str
     target: str
+    is_read_only: bool = False
+    is_part: bool = False
+
+
+@dataclass
+class Folders:
+    """The keys `writable` and `volumes` of an entry."""
+
+    writable: list[str] = field(default_factory=list)
+    volumes: list[str] = field(default_factory=list)
 
 
 def mounts(service: Service) -> list[Mount]:
     """Return what a service mounts."""
     found = [Mount("tmpfs", "", text.partition(":")[0].rstrip("/")) for text in service.fields.texts("tmpfs")]
     for one in service.fields.each("volumes", "short"):
-        source, target = one.text("source"), one.text("target")
+        source, target, is_read_only = one.text("source"), one.text("target"), one.flag("read_only")
         if short := one.text("short"):
-            source, target = short.split(":")[:2] if ":" in short else ("", short)
+            source, target, *options = short.split(":") if ":" in short else ("", short)
+            is_read_only = "ro" in ",".join(options).split(",")
         kind = one.text("type") or ("bind" if source.startswith((".", "/", "~")) else "volume")
-        found.append(Mount(kind, source, target.rstrip("/")))
+        found.append(Mount(kind, source, target.rstrip("/"), is_read_only, bool(one.below("volume").text("subpath"))))
     return found
 
 
 def refusal(folder: str) -> str:
-    """Return why a volume cannot be kept, and the ways out."""
+    """Return why a volume without a name cannot be kept, and the ways out."""
     return (
-        f"the files in {folder} would be lost, because replicas keep none. Store them in the database or a bucket. "
+        f"the files in {folder} would be lost. To keep them, mount a named volume there: `volumes: ['data:{folder}']`. "
         f"If they may be lost, set `x-freehold: {{writable: [{folder}]}}`."
     )
 
 
-def writable(service: Service) -> list[str]:
-    """Return the folders that are writable, and report each other mount."""
-    folders = [folder.rstrip("/") for folder in service.extension.texts("writable")]
-    found = mounts(service)
+def _named(service: Service, mount: Mount) -> str:
+    """Return the item of the entry's `volumes`."""
+    declared = Fields(service.document.content, "").below("volumes").below(mount.source)
+    name = slug(declared.text("name") or f"{service.project}-{mount.source}")
+    is_plain = declared.text("driver") in ("", "local") and not declared.values.get("driver_opts")
+    if mount.is_part or declared.flag("external") or not is_plain:
+        service.problems.append(
+            f"volumes: the platform creates {mount.source} as a folder of its own. Remove `external`, `driver`, "
+            "`driver_opts` and `subpath`, and copy the files in after the deploy (docs/how-to/volumes.md)."
+        )
+    if not re.fullmatch("[a-z][a-z0-9-]{0,39}", name):
+        service.problems.append(
+            f"volumes: {name} is no valid name. Give {mount.source} a `name` of at most 40 characters, a letter first."
+        )
+    return f"{name}:{mount.target}{':ro' * mount.is_read_only}"
+
+
+def folders(service: Service) -> Folders:
+    """Return the folders that are writable and the volumes, and report each other mount."""
+    chosen = [folder.rstrip("/") for folder in service.extension.texts("writable")]
+    found, result = mounts(service), Folders(list(chosen))
     code = [one.target for one in found if one.kind == "bind" and service.path(one.source) == service.source.context]
     for one in found:
         # An unnamed volume below the code only uncovers the image's files, such as node_modules.
         uncovers = not one.source and any(map(PurePosixPath(one.target).is_relative_to, code))
         if one.kind == "tmpfs":
-            folders.append(one.target)
-        elif one.target in folders:
+            result.writable.append(one.target)
+        elif one.target in (*chosen, TEMPORARY):
             service.notes.append(f"volumes: each replica has its own {one.target} of 64 MB, which a restart resets.")
         elif one.target in (*code, "/etc/localtime", "/etc/timezone") or uncovers:
             service.notes.append(f"volumes: {one.target} is not mounted. It has the image's files, and is read-only.")
@@ -60,8 +93,25 @@ def writable(service: Service) -> list[str]:
         elif one.kind == "bind":
             service.problems.append(
                 f"volumes: the hosts do not have {one.source}. Copy code and settings into the image, and store data "
-                f"in the database or a bucket. Then {ONLY_LOCAL}."
+                f"in the database, a bucket or a named volume. Then {ONLY_LOCAL}."
             )
+        elif one.kind == "volume" and one.source:
+            result.volumes.append(_named(service, one))
         else:
             service.problems.append(f"volumes: {refusal(one.target)}")
-    return [folder for folder in dict.fromkeys(folders) if folder != TEMPORARY]
+    result.writable = [folder for folder in dict.fromkeys(result.writable) if folder != TEMPORARY]
+    return result
+
+
+def check_host(service: Service, group: str, groups: Mapping[str, int]) -> None:
+    """Report what it means that a service with volumes runs on the one host of a group."""
+    if groups.get(group) == 1:
+        service.notes.append(
+            f"volumes: it runs only on the host of the group {group}, and is down during a deploy and while that host "
+            "is. The files start as those of the image, and are backed up every hour (docs/how-to/volumes.md)."
+        )
+    else:
+        service.problems.append(
+            f"volumes: its files are on one host, but the group {group} has {groups.get(group, 0)}. Add "
+            f"`{GROUP}: {{hosts: {{HOST: {{}}}}}}` with an app host to hosts.yml, and leave `hosts` out."
+        )

@@ -68,3 +68,4 @@ def test_two_deploys_keep_the_data(site: Site, folder: Path) -> None:
     with people.browser(site) as client:
         sign(client, "second")
         assert first in client.get("/guestbook/names").text
+        assert client.get("/guestbook/starts").text.endswith("first\nsecond\n")

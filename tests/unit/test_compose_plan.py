@@ -12,7 +12,7 @@ from freehold.compose import document, entries, keys, report
 from freehold.compose.plan import Inventory, Plan, make
 from freehold.errors import UserError
 
-HOSTS = Inventory({"app": 2})
+HOSTS = Inventory({"app": 2, "volumes": 1})
 STORES = "db: {image: 'postgres:17'}, cache: {image: redis}, mq: {image: rabbitmq}"
 WAITS = "depends_on: {job: {condition: service_completed_successfully}}"
 
@@ -49,6 +49,11 @@ def test_the_sample_application() -> None:
         ("stop_grace_period: 1m30s", {"drain_seconds": 90}),
         ("command: sh -c 'a $$B', entrypoint: []", {"command": ["sh", "-c", "a $B"], "entrypoint": ["env"]}),
         ("volumes: ['v:/a/'], tmpfs: /run, x-freehold: {writable: [/a]}", {"writable": ["/a", "/run"]}),
+        (
+            "volumes: ['My_Data:/a/', 'b:/b:z,ro'], scale: 2",
+            {"volumes": ["shop-my-data:/a", "shop-b:/b:ro"], "replicas": 2},
+        ),
+        ("volumes: [{type: volume, source: a, target: /a, read_only: true}]", {"volumes": ["shop-a:/a:ro"]}),
         ("environment: [A=1, B=2, C], x-freehold: {settings: {B: 007}}", {"settings": {"A": "1", "B": "007"}}),
     ],
 )
@@ -83,7 +88,12 @@ def test_variables_lead_to_the_stores(tmp_path: Path, given: str, wanted: str) -
 @pytest.mark.parametrize(
     ("web", "others", "reason"),
     [
-        ("volumes: ['data:/data']", "", "would be lost"),
+        ("volumes: [/data]", "", "would be lost"),
+        ("volumes: ['a:/a'], x-freehold: {hosts: app}", "", "the group app has 2"),
+        ("volumes: ['a_b:/a', 'a-b:/b']", "", "same name"),
+        (f"volumes: ['{'a' * 36}:/a']", "", "no valid name"),
+        ("volumes: [{source: a, target: /a, volume: {subpath: b}}]", "", "a folder of its own"),
+        (WAITS, "job: {image: app, command: a, volumes: ['a:/a']}", "Mount shop-a:/a there too"),
         ("volumes: [{type: bind, source: ./a, target: /a}]", "", "do not have ./a"),
         ("ports: [22:22]", "", "only HTTP"),
         ("ports: ['127.0.0.1:80:80']", "", "a route is public"),
@@ -123,6 +133,34 @@ def test_secrets_are_in_neither_the_plan_nor_the_entry(tmp_path: Path) -> None:
     plan = planned(tmp_path, "env_file: a.env, environment: [B=$TOKEN, TOKEN, MY_KEY=hunter2, 'C=http://u:hunter2@x']")
     assert set(plan.applications[0].secrets) == {"A", "B", "C", "TOKEN", "MY_KEY"}
     assert "hunter2" not in report.text(plan) + str(plan.applications[0].entry)
+
+
+@pytest.mark.parametrize(
+    ("declared", "said"),
+    [
+        ("", "volumes   shop-a:/a"),
+        ("{name: Old_Name, driver: local}", "volumes   old-name:/a"),
+        ("{external: true}", "STOP      volumes: the platform creates a as"),
+        ("{driver_opts: {type: nfs}}", "STOP      volumes: the platform creates a as"),
+    ],
+)
+def test_the_declaration_of_a_volume_counts(tmp_path: Path, declared: str, said: str) -> None:
+    text = f"name: shop\nservices: {{web: {{image: app, volumes: ['a:/a']}}}}\nvolumes:\n  a: {declared}"
+    (tmp_path / "compose.yaml").write_text(text, "utf-8")
+    assert said in report.text(make(document.read(tmp_path, {}), HOSTS))
+
+
+def test_the_plan_says_what_a_volume_means(tmp_path: Path) -> None:
+    before = Inventory(HOSTS.groups, projects={"shop": [{"name": "shop-web", "volumes": ["shop-old:/a"]}]})
+    text = report.text(planned(tmp_path, "volumes: ['a:/a']", inventory=before))
+    assert "is down during a deploy" in text
+    assert "No service mounts the volume shop-old" in text
+    assert "Add `volumes: {hosts:" in report.text(planned(tmp_path, "volumes: ['a:/a']", "", Inventory({"app": 2})))
+
+
+def test_the_plan_shows_the_egress_that_a_service_gets(tmp_path: Path) -> None:
+    assert "port 443" in report.text(planned(tmp_path, ""))
+    assert "port 443" not in report.text(planned(tmp_path, "x-freehold: {egress: []}"))
 
 
 def test_a_store_that_only_the_code_names(tmp_path: Path) -> None:

@@ -18,6 +18,7 @@ services:
     command: web
     ports: ["8080:80"]
     tmpfs: /scratch
+    volumes: ["starts:/srv/starts"]
     healthcheck:
       test: [CMD, python3, -c, "import urllib.request as r; r.urlopen('http://localhost/guestbook/version')"]
     depends_on:
@@ -42,3 +43,4 @@ services:
 
 volumes:
   data:
+  starts:

@@ -12,6 +12,7 @@ import psycopg
 import valkey
 
 VERSION = "first"
+STARTS = Path("/srv/starts/versions")
 QUEUE: Any = valkey.Valkey(os.environ["QUEUE_HOST"], password=os.environ["QUEUE_PASSWORD"], decode_responses=True)
 
 
@@ -28,6 +29,8 @@ class Pages(BaseHTTPRequestHandler):
             self.answer("\n".join(sql(b"SELECT name FROM guests")))
         elif self.path.endswith("/variables"):
             self.answer(f"{os.environ['GREETING']}\n{os.environ['SIGNING_KEY']}")
+        elif self.path.endswith("/starts"):
+            self.answer(STARTS.read_text("utf-8"))
         else:
             self.answer(VERSION)
 
@@ -46,6 +49,8 @@ if sys.argv[1] == "migrate":
     sql(b"CREATE TABLE IF NOT EXISTS guests (name text)")
 elif sys.argv[1] == "web":
     Path("/scratch/started").touch()
+    with STARTS.open("a", encoding="utf-8") as starts:
+        print(VERSION, file=starts)
     ThreadingHTTPServer(("", 80), Pages).serve_forever()
 else:
     while True:
