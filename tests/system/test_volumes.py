@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import json
 import re
+import shlex
+import subprocess
 import time
 from collections.abc import Iterator
 from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import httpx
@@ -102,6 +105,13 @@ def test_replicas_commands_and_other_services_have_the_same_files(site: Site, cl
     assert site.ask(site.groups["app"][0], f"stat -c '%U %a' {Path(HOME).parent}") == "root 700\n"
 
 
+def test_files_are_copied_in_with_tar(tmp_path: Path, client: httpx.Client) -> None:
+    (tmp_path / "moved-in").write_text("from the old server", "utf-8")
+    packed = subprocess.check_output(["tar", "--create", "--owner=4711", "-C", tmp_path, "moved-in"], text=True)
+    freehold("run", WEB, "--", "tar", "--extract", "--no-same-owner", "--directory", "/data", stdin=packed)
+    assert client.get("/kept/moved-in").text == "from the old server"
+
+
 def test_status_access_and_prometheus_show_it(site: Site) -> None:
     assert re.search(rf"volume +{VOLUME}: \d+ MB on {site.groups['app'][0]}, backups from", freehold("status", WEB))
     assert re.search(rf"volume +{VOLUME} +read\s", freehold("access", READER))
@@ -131,16 +141,36 @@ def test_a_restore_brings_back_one_moment_and_can_be_undone(site: Site, client: 
     eventually(client, "/kept/note", "later\n")
 
 
-def test_the_timer_backs_up_and_checks_when_it_is_time(site: Site) -> None:
-    host = site.groups["app"][0]
+def add_backup(site: Site, host: str, made: datetime) -> None:
+    """Back up the volume with an earlier time."""
+    settings = json.loads(site.ask(host, f"sudo cat {SETTINGS}"))
+    script = f"""
+        cd {HOME}/open
+        export AWS_ACCESS_KEY_ID={settings["bucket"]}:freehold AWS_SECRET_ACCESS_KEY={shlex.quote(settings["key"])}
+        TZ=UTC restic --insecure-no-password --no-cache --repo s3:{settings["storage"]}/{settings["bucket"]} \\
+            backup --time "{made:%F %T}" --tag "copy=$(cat ../copy)" data
+    """
+    site.ask(host, "sudo sh -e", script)
 
-    def backups_after(command: str) -> int:
+
+def test_the_timer_backs_up_checks_and_deletes_old_backups(site: Site) -> None:
+    """A check that has not worked for days raises an alert, although the last backup is new."""
+    host, noon = site.groups["app"][0], datetime.now(UTC).replace(hour=12, minute=0, second=0, microsecond=0)
+    expired, earlier, last_of_its_day = (noon - timedelta(hours=hours) for hours in (20 * 24, 73, 72))
+
+    def backups_after(command: str) -> set[float]:
         site.ask(host, f"sudo sh -c 'cd {HOME}; {command}; systemctl start freehold-volumes'")
-        return len(json.loads(site.ask(host, f"sudo {PROGRAM} show {VOLUME}"))["backups"])
+        return set(json.loads(site.ask(host, f"sudo {PROGRAM} show {VOLUME}"))["backups"])
 
     assert site.ask(host, "systemctl is-enabled freehold-volumes.timer") == "enabled\n"
-    assert backups_after("true") + 1 == backups_after("touch -d -25hours backed-up paused checked")
-    assert site.ask(host, f"sudo find {HOME}/checked -mmin -5")
+    for made in (expired, earlier, last_of_its_day):
+        add_backup(site, host, made)
+    before = backups_after("touch -d -3days checked")
+    alert = f'ALERTS{{alertname="BackupOld", part="volume-{VOLUME}"}}'
+    watch.wait_for(lambda: [] if watch.query(site, alert) else [f"no {alert}"])
+    after = backups_after("touch -d -25hours backed-up paused")
+    assert (len(after - before), before - after) == (1, {expired.timestamp(), earlier.timestamp()})
+    watch.wait_for(lambda: [alert] if watch.query(site, alert) else [])
 
 
 def test_a_drain_makes_a_backup_that_an_empty_host_starts_with(site: Site, client: httpx.Client) -> None:
