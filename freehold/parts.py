@@ -105,7 +105,11 @@ PARTS: dict[str, Part] = {
         "keys of services and of the shop, during a rotation and a power cut",
         _in_lab("encryption", "tests/system", layout="three"),
     ),
-    "edge": Part("the edge with everything on, attacked from the lab", _in_lab("edge", "tests/edge", layout="three")),
+    "edge": Part("WAF, limits and cache, attacked from the lab", _in_lab("edge", "tests/edge", layout="three")),
+    "edge-network": Part(
+        "TLS, TCP ports, DNS and BGP; then all optional parts stop",
+        _in_lab("edge-network", "tests/edge", layout="three"),
+    ),
     "receipts": Part("the shop's task that writes receipts", _in_lab("receipts", "tests/system", layout="three")),
     "tutorial": Part("the commands of the tutorial", _in_lab("tutorial", "tests/system", layout="three")),
     "empty": Part("a new lab without the sample shop", partial(_servers, "empty", path="tests/lab")),

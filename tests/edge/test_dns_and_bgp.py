@@ -20,7 +20,7 @@ from tests.support.commands import freehold
 from tests.support.needs import Answer
 from tests.support.site import Site
 
-pytestmark = [pytest.mark.slow("ten minutes", "edge"), pytest.mark.usefixtures("variables")]
+pytestmark = [pytest.mark.slow("ten minutes", "edge-network"), pytest.mark.usefixtures("variables")]
 
 DNS_SECONDS, BGP_SECONDS = 5, 1
 

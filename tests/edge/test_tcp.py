@@ -20,7 +20,7 @@ from tests.edge.conftest import PARTNER, STORES
 from tests.support import needs, watch
 from tests.support.site import Site
 
-pytestmark = [pytest.mark.slow("four minutes", "edge"), pytest.mark.usefixtures("variables")]
+pytestmark = [pytest.mark.slow("four minutes", "edge-network"), pytest.mark.usefixtures("variables")]
 
 LINES, SEALED, IDLE_SECONDS = 7777, 7778, 5
 

@@ -11,7 +11,7 @@ import pytest
 
 from tests.support.site import ROOT, Site
 
-pytestmark = [pytest.mark.slow("three minutes", "edge"), pytest.mark.usefixtures("variables")]
+pytestmark = [pytest.mark.slow("three minutes", "edge-network"), pytest.mark.usefixtures("variables")]
 
 AUTHORITY = "/etc/freehold/pki/ca.crt"
 

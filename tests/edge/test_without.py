@@ -10,7 +10,7 @@ from tests.edge.test_cost import PARTS
 from tests.support.needs import asked, converge, variables_file
 from tests.support.site import Site
 
-pytestmark = pytest.mark.slow("five minutes", "edge")
+pytestmark = pytest.mark.slow("five minutes", "edge-network")
 
 INSPECTED = "/v1/products?q=no+such+thing"
 
