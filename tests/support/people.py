@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import html
 import re
+import ssl
 import threading
 import uuid
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from functools import cache
+from pathlib import Path
 
 import httpx
 import yaml
@@ -20,10 +23,16 @@ PASSWORD = "correct horse battery staple"  # noqa: S105  (of users that tests ma
 LOG_IN_SECONDS = 5
 
 
+@cache
+def _context(authority: Path, _content: bytes) -> ssl.SSLContext:
+    """Load the public certificates only when the site's own changes: it costs more CPU time than many requests."""
+    return trust(authority)
+
+
 @contextmanager
 def browser(site: Site) -> Iterator[httpx.Client]:
     """Have a client without cookies that trusts the site's certificate."""
-    context = trust(site.authority)
+    context = _context(site.authority, site.authority.read_bytes())
     with httpx.Client(base_url=site.url, verify=context, timeout=30, trust_env=False) as opened:
         yield opened
 
