@@ -22,7 +22,7 @@ from tests.support.commands import freehold
 from tests.support.needs import asked, converge, eventually, inside, variables_file
 from tests.support.site import ROOT, Site
 
-pytestmark = pytest.mark.slow("fifteen minutes", "daily")
+pytestmark = pytest.mark.slow("twenty minutes", "daily")
 
 NAME, NIGHTLY, SECONDS = "desk", "nightly", 900
 ODD = """ {{ 7 * 6 }} $HOME %h "a" 'b' \\n #é """

@@ -22,7 +22,7 @@ from tests.support.commands import freehold
 from tests.support.needs import asked, converge, eventually, inside, variables_file
 from tests.support.site import Site
 
-pytestmark = pytest.mark.slow("twenty minutes", "volumes")
+pytestmark = pytest.mark.slow("thirty minutes", "volumes")
 
 WEB, READER, VOLUME = "keeper", "reader", "kept"
 HOME, SECONDS = f"/var/lib/freehold-volumes/{VOLUME}", 900
