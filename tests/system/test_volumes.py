@@ -170,6 +170,7 @@ def test_the_timer_backs_up_checks_and_deletes_old_backups(site: Site) -> None:
     watch.wait_for(lambda: [] if watch.query(site, alert) else [f"no {alert}"])
     after = backups_after("touch -d -25hours backed-up paused")
     assert (len(after - before), before - after) == (1, {expired.timestamp(), earlier.timestamp()})
+    assert site.ask(host, f"sudo find {HOME}/checked -mmin -5")
     watch.wait_for(lambda: [alert] if watch.query(site, alert) else [])
 
 
