@@ -25,7 +25,7 @@ LOG_IN_SECONDS = 5
 
 @cache
 def _context(authority: Path, _content: bytes) -> ssl.SSLContext:
-    """Load the public certificates only when the site's own changes: it costs more CPU time than many requests."""
+    """Return one context for each content of the site's CA file. Loading the public certificates is slow."""
     return trust(authority)
 
 
