@@ -102,8 +102,11 @@ PARTS: dict[str, Part] = {
         _in_lab("volumes", "tests/system", layout="three"),
     ),
     "encryption": Part(
-        "keys of services and of the shop, during a rotation and a power cut",
+        "keys of services and of the shop, also during a power cut",
         _in_lab("encryption", "tests/system", layout="three"),
+    ),
+    "encryption-rotation": Part(
+        "new keys for services during requests", _in_lab("encryption-rotation", "tests/system", layout="three")
     ),
     "edge": Part("WAF, limits and cache, attacked from the lab", _in_lab("edge", "tests/edge", layout="three")),
     "edge-network": Part(

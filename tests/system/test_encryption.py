@@ -193,6 +193,7 @@ def test_a_power_cut_fails_no_use_of_a_key(site: Site) -> None:
         assert decrypted(site, stored) == TEXT
 
 
+@pytest.mark.slow("twenty-five minutes", "encryption-rotation")
 def test_a_rotation_fails_no_request_and_keeps_old_data_readable(site: Site) -> None:
     stored, token = encrypted(site), inside(site, NAME, "print(os.environ['VAULT_TOKEN'])")
     version = ask(site, f"transit/keys/{NAME}")[1]["latest_version"]

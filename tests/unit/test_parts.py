@@ -86,7 +86,7 @@ def test_every_slow_test_belongs_to_a_part() -> None:
     assert named == {
         "access",
         "tasks",
-        *("edge", "edge-network", "volumes"),
+        *("edge", "edge-network", "volumes", "encryption-rotation"),
         *("aws-three", "aws-host"),
         *("needs", "daily", "compose", "valkey", "tutorial", "empty", "receipts", "encryption"),
         *("lab", "aws", "watching", "services", "scaling", "hosts", "stores", "tiers", "servers", "upgrade", "package"),
