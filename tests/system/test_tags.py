@@ -20,7 +20,7 @@ from tests.support.commands import freehold
 from tests.support.needs import converge, variables_file
 from tests.support.site import Site
 
-pytestmark = pytest.mark.slow("eight minutes", "needs")
+pytestmark = pytest.mark.slow("twelve minutes", "needs")
 
 NAME, REGISTRY = "tagged", "registry.example.com"
 REPOSITORY = f"{REGISTRY}/acme/shop"
@@ -35,10 +35,10 @@ class Vendor:
     folder: Path
     base: Path
 
-    def publish(self, tag: str, label: str) -> str:
+    def publish(self, tag: str, label: str, added: dict[str, Path] | None = None) -> str:
         """Push another image, in Docker's format as most vendors do. Return the name that the platform gives it."""
         archive, digest = self.folder / "image.tar", self.folder / "digest"
-        images.variant(self.base, archive, label)
+        images.variant(self.base, archive, label, added)
         copy = ["skopeo", "--insecure-policy", "copy", "--format=v2s2", "--dest-tls-verify=false"]
         target = f"docker://{self.address}/acme/shop:{tag}"
         subprocess.run([*copy, f"--digestfile={digest}", f"oci-archive:{archive}", target], check=True)
@@ -132,3 +132,15 @@ def test_a_digest_of_another_registry_and_a_number_that_changes(site: Site, vend
         with people.browser(site) as client:
             watch.wait_for(lambda: [] if (answer := client.get("/apt/")).is_success else [answer.text])
     assert "svc-60" not in site.ask(site.groups["app"][0], "ip address")
+
+    # No replica runs after a change of the number, as after a removal. The recorded image lacks the new program.
+    program = vendor.folder / "serve.py"
+    program.write_text("import runpy\nrunpy.run_module('http.server', run_name='__main__')\n", encoding="utf-8")
+    following = vendor.publish("3", "with a program", {"opt/serve.py": program})
+    command = ["python3", "/opt/serve.py", *serve[3:]]
+    added["pinned"] = entry | {"number": 62, "image": f"{REPOSITORY}:3", "command": command}
+    variables_file(site).write_text(json.dumps(added), encoding="utf-8")
+    freehold("converge", seconds=SECONDS)
+    assert running(site, "pinned") == {following}
+    with people.browser(site) as client:
+        watch.wait_for(lambda: [] if (answer := client.get("/apt/")).is_success else [answer.text])

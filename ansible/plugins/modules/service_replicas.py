@@ -55,7 +55,9 @@ options:
   unrecorded: {description: Services that have no record., type: list, elements: str, default: []}
   declared: {description: "For C(running), the inventory's C(image) to record, by service.", type: dict, default: {}}
   deploying:
-    description: Services that will be deployed afterwards. C(running) does not return them as running with older files.
+    description: >-
+      Services that will be deployed afterwards. C(running) does not return them as running with older files, and
+      starts their replicas only if they have no record.
     type: list
     elements: str
     default: []
@@ -204,7 +206,9 @@ class Host:
         self._open_volumes()
         started = self._units.started()
         wanted = self._wanted()
-        missing = [unit for unit in wanted if unit not in started]
+        # The deploy starts these. Their recorded image may not run at all, or not with the next one's settings.
+        later = set(self._deploying) - set(self._unrecorded)
+        missing = [unit for unit, (service, _) in wanted.items() if unit not in started and service.name not in later]
         self.stale = [
             service.name
             for service in self._services
