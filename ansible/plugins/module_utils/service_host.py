@@ -400,8 +400,9 @@ def wait_ready(units: Units, proxy: HostProxy, service: Service, replica: int, s
         if not problem:
             return
         if time.monotonic() > give_up:
+            image = f"Its image is {service.image}\n" if service.image else ""
             raise FailedError(
-                f"{service.unit(replica)} is not ready after {seconds} s: {problem}\n"
+                f"{service.unit(replica)} is not ready after {seconds} s: {problem}\n{image}"
                 f"{units.journal(service.unit(replica))}"
             )
         time.sleep(POLL_SECONDS)
