@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Container
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -231,7 +232,7 @@ class Host:
             for unit in missing:
                 service, replica = wanted[unit]
                 wait_ready(self._units, self._proxy, service, replica, self._ready_seconds)
-        self._take_requests()
+        self._take_requests(later)
         if (timers := self._timers.stopped()) and self._do(f"started {', '.join(timers)}"):
             self._pull()
             self._timers.start(timers)
@@ -272,15 +273,16 @@ class Host:
             if self._do(f"removed the service {name}"):
                 self._units.forget(name)
 
-    def _take_requests(self) -> None:
-        """Let replicas that an interrupted roll left drained take requests again, and return when they are ready."""
+    def _take_requests(self, later: Container[str] = ()) -> None:
+        """Let replicas that were left drained take requests again. Wait for them, unless they are deployed `later`."""
         for service in self._services:
             if not service.is_web or (self._module.check_mode and self.did):
                 continue
             for replica in self._proxy.held(service):
                 if replica <= service.replicas and self._do(f"undrained {service.name} {replica}"):
                     self._proxy.undrain(service, replica)
-                    wait_ready(self._units, self._proxy, service, replica, self._ready_seconds)
+                    if service.name not in later:
+                        wait_ready(self._units, self._proxy, service, replica, self._ready_seconds)
             if self._proxy.is_announced(service) and self._do(f"undrained {service.name}"):
                 self._proxy.withdraw(service)
 
