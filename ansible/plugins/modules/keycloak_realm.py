@@ -61,10 +61,13 @@ options:
     type: list
     elements: str
   client_secrets: {description: "Secret of each client, by its C(clientId).", type: dict, required: true}
-  timeout: {description: How long to wait until Keycloak is ready, in seconds., type: int, default: 300}
+  timeout:
+    description: Seconds to wait until Keycloak is ready, and for each of its answers. Answers get at least 30.
+    type: int
+    default: 300
 """
 
-ANSWER_SECONDS = 30
+MIN_ANSWER_SECONDS = 30
 _UNORDERED = {"defaultClientScopes", "optionalClientScopes", "redirectUris", "webOrigins"}
 
 Json = dict[str, Any]
@@ -72,6 +75,11 @@ Json = dict[str, Any]
 
 class KeycloakError(Exception):
     """Keycloak refused a request; the message has the request and the answer."""
+
+    @property
+    def status(self) -> int | None:
+        """Return the status of the answer, if there was one."""
+        return self.__cause__.code if isinstance(self.__cause__, HTTPError) else None
 
 
 def differs(wanted: Json, found: Json) -> bool:
@@ -92,37 +100,59 @@ def differs(wanted: Json, found: Json) -> bool:
 class Keycloak:
     """A client of Keycloak's admin REST API."""
 
-    def __init__(self, url: str, admin: str, secret: str) -> None:
-        self._url = url
-        form = {"grant_type": "client_credentials", "client_id": admin, "client_secret": secret}
-        answer = self._send("POST", "/realms/master/protocol/openid-connect/token", urlencode(form).encode(), {})
-        self._headers = {"Authorization": f"Bearer {answer['access_token']}", "Content-Type": "application/json"}
+    def __init__(self, url: str, admin: str, secret: str, seconds: float) -> None:
+        self._url, self.seconds = url, seconds
+        self._form = {"grant_type": "client_credentials", "client_id": admin, "client_secret": secret}
+        self._headers = self._log_in()
+
+    def _log_in(self) -> dict[str, str]:
+        answer = self._send("POST", "/realms/master/protocol/openid-connect/token", urlencode(self._form).encode(), {})
+        return {"Authorization": f"Bearer {answer['access_token']}", "Content-Type": "application/json"}
 
     def _send(self, method: str, path: str, data: bytes | None, headers: dict[str, str]) -> Any:  # noqa: ANN401
         # Keycloak requires HTTPS. The edge sets this header for users; on loopback there is no TLS.
         headers = {**headers, "X-Forwarded-Proto": "https"}
         try:
             with open_url(
-                self._url + path, method=method, data=data, headers=headers, timeout=ANSWER_SECONDS, use_proxy=False
+                self._url + path, method=method, data=data, headers=headers, timeout=self.seconds, use_proxy=False
             ) as answer:
                 body = answer.read()
         except HTTPError as error:
             text = error.read().decode(errors="replace")[:300]
             raise KeycloakError(f"{method} {path}: {error.code} {text}") from error
+        except TimeoutError as error:
+            raise TimeoutError(
+                f"Keycloak did not answer {method} {path} within {self.seconds:g} s. `make logs SERVICE=keycloak` "
+                "shows why. If it only needs more time, raise keycloak_start_seconds."
+            ) from error
         return json.loads(body) if body else None
+
+    def _as_admin(self, method: str, path: str, data: bytes | None) -> Any:  # noqa: ANN401
+        try:
+            return self._send(method, f"/admin/realms{path}", data, self._headers)
+        except KeycloakError as error:
+            if error.status != HTTPStatus.UNAUTHORIZED:
+                raise
+        # A token lasts a minute. On a slow machine, the creation of a realm takes longer.
+        self._headers = self._log_in()
+        return self._send(method, f"/admin/realms{path}", data, self._headers)
 
     def get(self, path: str) -> Any:  # noqa: ANN401
         """Return the object at a path, or None if there is none."""
         try:
-            return self._send("GET", f"/admin/realms{path}", None, self._headers)
+            return self._as_admin("GET", path, None)
         except KeycloakError as error:
-            if isinstance(error.__cause__, HTTPError) and error.__cause__.code == HTTPStatus.NOT_FOUND:
+            if error.status == HTTPStatus.NOT_FOUND:
                 return None
             raise
 
     def write(self, method: str, path: str, content: object) -> None:
         """Send an object to a path."""
-        self._send(method, f"/admin/realms{path}", json.dumps(content).encode(), self._headers)
+        self._as_admin(method, path, json.dumps(content).encode())
+
+    def use_secret(self, secret: str) -> None:
+        """Get further tokens with another secret."""
+        self._form["client_secret"] = secret
 
 
 class Realm:
@@ -257,12 +287,13 @@ def log_in(asked: Json) -> tuple[Keycloak, bool]:
     Raises:
         KeycloakError: no secret is accepted.
     """
+    seconds = max(asked["timeout"], MIN_ANSWER_SECONDS)
     try:
-        return Keycloak(asked["url"], asked["admin"], asked["secret"]), False
+        return Keycloak(asked["url"], asked["admin"], asked["secret"], seconds), False
     except KeycloakError:
         for secret in asked["previous_secrets"]:
             with suppress(KeycloakError):
-                return Keycloak(asked["url"], asked["admin"], secret), True
+                return Keycloak(asked["url"], asked["admin"], secret, seconds), True
         raise
 
 
@@ -296,6 +327,8 @@ def run(module: AnsibleModule, fail: Callable[..., None]) -> None:
         master = Realm(keycloak, "master", dry=module.check_mode)
         if is_outdated:
             master.secret(asked["admin"], asked["secret"])
+            if not module.check_mode:
+                keycloak.use_secret(asked["secret"])
         realm = Realm(keycloak, asked["realm"]["realm"], dry=module.check_mode)
         if asked["invited"]:
             module.exit_json(changed=True, temporary=realm.operators().invite(asked["invited"]))

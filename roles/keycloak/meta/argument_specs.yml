@@ -15,7 +15,9 @@ argument_specs:
         type: int
         default: 256
       keycloak_start_seconds:
-        description: Maximum time for a start, including the creation of the database tables, in seconds.
+        description: >-
+          Maximum time for a start, including the creation of the database tables, in seconds. It also limits each
+          request that configures the realm.
         type: int
         default: 300
       keycloak_sign_up:
