@@ -2,6 +2,7 @@
 
 import asyncio
 import math
+import os
 import signal
 import socket
 import time
@@ -14,7 +15,7 @@ import pytest
 
 from orders.settings import Settings
 from orders.stores.cache import Hints
-from servers import TRIES, in_time, wait_until
+from servers import TRIES, frozen, in_time, wait_until
 from service import Api, Platform, Products, Workers, skus
 
 PROCESS_MISSES = 'orders_cache_total{level="process",outcome="miss"}'
@@ -312,6 +313,34 @@ def test_valkey_keeps_the_highest_version_in_whatever_order_they_come(platform: 
             await hints.stop()
 
     assert asyncio.run(kept()) == (b"a 2", 10)
+
+
+def test_the_cache_is_closed_also_while_valkey_is_silent(platform: Platform, name: str) -> None:
+    """TLS waits for an answer to its goodbye. An error would interrupt the shutdown of the service."""
+
+    def files() -> int:
+        return len(os.listdir("/proc/self/fd"))
+
+    async def closed() -> bool:
+        before = files()
+        hints = Hints(Settings.from_environment(platform.environment))
+        hints.start()
+        for _ in range(200):
+            if was_open := await hints.remember({name: b""}, 1):
+                break
+            await asyncio.sleep(0.1)
+        with frozen(*platform.valkey.nodes):
+            await hints.stop()
+        for _ in range(600):
+            if files() <= before:
+                return was_open
+            await asyncio.sleep(0.1)
+        return False
+
+    try:
+        assert asyncio.run(closed())
+    finally:
+        platform.valkey.wait()
 
 
 def slowest(api: Api, path: str, seconds: float) -> float:

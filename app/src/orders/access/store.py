@@ -18,7 +18,7 @@ from valkey.exceptions import AskError, ClusterDownError, ConnectionError, Moved
 
 from orders.http.errors import UnavailableError
 from orders.settings import Settings
-from orders.stores.valkey import PREFIX, VALKEY, Command, new_client
+from orders.stores.valkey import PREFIX, VALKEY, Command, close_client, new_client
 from orders.telemetry import metrics
 from orders.telemetry.tracing import span
 
@@ -57,7 +57,7 @@ class Store:
             with suppress(asyncio.CancelledError):
                 await self._connecting
         if self._client:
-            await self._client.aclose()
+            await close_client(self._client)
 
     async def _connect(self) -> None:
         while True:
@@ -70,14 +70,14 @@ class Store:
             except Exception as error:  # noqa: BLE001  (try again after any error)
                 _LOG.warning("The session store is unavailable: %r", error)
                 if client:
-                    await client.aclose()
+                    await close_client(client)
                 await asyncio.sleep(REST_SECONDS)
         former, self._client = self._client, client
         self._resting.clear()
         # Let the last calls of the previous client finish. This also limits how often the layout is read.
         await asyncio.sleep(2 * WRITE_SECONDS)
         if former:
-            await former.aclose()
+            await close_client(former)
 
     async def read(self, key: str, *commands: Command) -> list[Any]:
         """Run commands on a key, and return their responses. A command is its name, and the arguments after the key.

@@ -10,7 +10,7 @@ from opentelemetry.trace import SpanKind
 from valkey.asyncio.cluster import ClusterNode, ValkeyCluster
 
 from orders.settings import Settings
-from orders.stores.valkey import PREFIX, VALKEY, Command, Pipe, new_client
+from orders.stores.valkey import PREFIX, VALKEY, Command, Pipe, close_client, new_client
 from orders.telemetry import metrics
 from orders.telemetry.tracing import span
 
@@ -52,7 +52,7 @@ class Hints:
         for name in [*self._pipes]:
             self._forget(name)
         if self._client:
-            await self._client.aclose()
+            await close_client(self._client)
 
     async def _connect(self) -> None:
         # In the background, because learning the layout takes longer than a request may wait.
@@ -66,7 +66,7 @@ class Hints:
             except Exception as error:  # noqa: BLE001  (as below)
                 _LOG.warning("Valkey is unavailable: %r", error)
                 if client:
-                    await client.aclose()
+                    await close_client(client)
                 await asyncio.sleep(REST_SECONDS)
         await asyncio.wait([self._pipe(node) for node in client.get_primaries()])
         former, self._client = self._client, client
@@ -74,7 +74,7 @@ class Hints:
         # This limits how often the layout is read.
         await asyncio.sleep(REST_SECONDS)
         if former:
-            await former.aclose()
+            await close_client(former)
 
     def _pipe(self, node: ClusterNode) -> asyncio.Task[Pipe]:
         """Return the task that opens, or has opened, the connection to a node."""

@@ -4,10 +4,12 @@ import asyncio
 import ssl
 from collections import deque
 from collections.abc import Sequence
+from contextlib import suppress
 from typing import Any, cast
 
 import libvalkey
 from valkey.asyncio.cluster import ClusterNode, ValkeyCluster
+from valkey.exceptions import ValkeyError
 
 from orders.settings import Settings
 from orders.telemetry.tracing import Attributes
@@ -36,6 +38,12 @@ def new_client(settings: Settings, nodes: str) -> ValkeyCluster:
         cluster_error_retry_attempts=1,
         connection_error_retry_attempts=0,
     )
+
+
+async def close_client(client: ValkeyCluster) -> None:
+    """Close a client. If a node does not confirm the end of a connection, the event loop closes it later."""
+    with suppress(ValkeyError):
+        await client.aclose()
 
 
 class _Call:
