@@ -28,9 +28,9 @@ from freehold.progress import Phase, console, notes, phase
 ROOT = paths.HOME
 LAB_INVENTORY = "lab"
 # `make test` has to end within 90 minutes, also on a slow machine. After these minutes it starts no other role, and no
-# other test of the whole system. The summary names what it left out.
-ROLES_MINUTES, SYSTEM_MINUTES = 45, 70
-STARTED, UNTIL = "FREEHOLD_TESTS_STARTED", "FREEHOLD_TESTS_UNTIL"
+# other test of the whole system. After the last, it interrupts such a test. The summary names what it left out.
+ROLES_MINUTES, SYSTEM_MINUTES, END_MINUTES = 45, 70, 84
+STARTED, UNTIL, END = "FREEHOLD_TESTS_STARTED", "FREEHOLD_TESTS_UNTIL", "FREEHOLD_TESTS_END"
 TOO_SLOW = "no time left on this machine"
 TOO_BUSY = "this machine is too slow or too busy"
 # The tier `system` tests these on the whole platform: dashboards, logs, traces, logins, images, replicas and metrics,
@@ -141,7 +141,7 @@ def roles(current: Phase, only: str = "", *, everything: bool = False) -> Result
         checks = [] if everything else [(pytest("existing server", ["tests/servers"], own), {"server1"})]
         current.done, current.total = 0, len(names) + len(checks)
         changes = {} if everything else {"FREEHOLD_SEQUENCE": "[prepare, converge, verify]"}
-        until = math.inf if everything else _latest_start(ROLES_MINUTES)
+        until = math.inf if everything else _after(ROLES_MINUTES)
         checks += [_scenario(name, env | changes, groups) for name in names]
         result = _run_apart(checks, current, until=until)
         result += _nothing_left(_lab(env))
@@ -222,11 +222,12 @@ def system(current: Phase) -> Result:
     suites = [path for path in wanted if tracked(f"{path}/test_*")]
     if not suites:
         return Result()
-    return in_whole_lab("pytest system", suites, current, {UNTIL: str(_latest_start(SYSTEM_MINUTES))})
+    limits = {UNTIL: str(_after(SYSTEM_MINUTES)), END: str(_after(END_MINUTES))}
+    return in_whole_lab("pytest system", suites, current, limits)
 
 
-def _latest_start(minutes: float) -> float:
-    """Return until when `make test` starts tests of a tier. A part of `make test-full` has no such limit."""
+def _after(minutes: float) -> float:
+    """Return the time at which `make test` has run for some minutes. A part of `make test-full` never reaches it."""
     return float(os.environ.get(STARTED, "inf")) + 60 * minutes
 
 
@@ -242,6 +243,8 @@ def in_whole_lab(
         total = run_checks([Check("up", [sys.executable, "-m", "freehold", "up"], env)], current)
         if not total.failed:
             total += run_checks([pytest(name, suites, {**env, **(more or {})})], current)
+            if time.time() > float((more or {}).get(END, "inf")):  # the test of this had no time
+                total += _nothing_left(_lab(env))
         return total
 
 

@@ -11,7 +11,7 @@ import pytest
 
 from freehold import testing
 from freehold.lab import cgroups
-from tests.support import ledger, speed, watch
+from tests.support import deadline, ledger, speed, watch
 from tests.support import site as sites
 from tests.support.orders import Load
 from tests.support.speed import LEAST_RATE
@@ -20,11 +20,14 @@ from tests.support.speed import LEAST_RATE
 # hosts are added and removed. The lower numbers are used only to measure what a request costs.
 ORDERS, REQUESTS = (20.0, 50.0), (50.0, 200.0)
 PROBE_SECONDS = 8
-# This file runs last, and says what left the lab during all other tests.
-LAST = "test_private_networks.py"
 # The share of the idle CPU time that requests may take. The rest is for hosts that start and for leader elections.
 # Playbooks that create hosts have a lower priority than the lab.
 ORDERS_SHARE, REQUESTS_SHARE = 0.6, 0.85
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    """Add the time limits of `make test`."""
+    config.pluginmanager.register(deadline)
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
@@ -38,13 +41,6 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
             if mark := item.get_closest_marker("slow"):
                 minutes, name = mark.args
                 item.add_marker(pytest.mark.skip(reason=f"takes {minutes}: make test-full PART={name}"))
-
-
-@pytest.hookimpl(tryfirst=True)
-def pytest_runtest_setup(item: pytest.Item) -> None:
-    """Skip what a slow machine has no time for in `make test`. What left the lab meanwhile is always looked at."""
-    if item.path.name != LAST and time.time() > float(os.environ.get(testing.UNTIL, "inf")):
-        pytest.skip(f"{testing.TOO_SLOW}: make test-full PART=system")
 
 
 @pytest.fixture(scope="session")

@@ -14,6 +14,7 @@ import pytest
 
 from freehold import checks, testing
 from freehold.progress import Phase
+from tests.support import deadline
 
 PLAYBOOK = """
 TASK [etcd : Have the users] ***
@@ -183,6 +184,46 @@ def test_a_slow_machine_starts_no_further_test_of_the_system(until: object, outc
         env=os.environ | {testing.UNTIL: str(until)},
     )
     assert outcome in done.stdout, done.stdout + done.stderr
+
+
+SLOW_TESTS = """
+import os, time
+import pytest
+from tests.support import deadline
+
+deadline.HANGING_SECONDS, deadline.AGAIN_SECONDS = {hanging}, 0.2
+
+@pytest.fixture
+def slow_to_clean():
+    yield
+    time.sleep(600)
+
+def test_sets_the_time():
+    os.environ["FREEHOLD_TESTS_UNTIL"] = os.environ["FREEHOLD_TESTS_END"] = str(time.time() + 5)
+
+def test_slow(slow_to_clean):
+    try:
+        time.sleep(600)
+    finally:
+        time.sleep(600)
+
+def test_next():
+    assert False
+"""
+
+
+@pytest.mark.parametrize(("hanging", "said"), [(600, "interrupted after"), (0.1, "still not finished after")])
+def test_a_test_of_the_system_is_interrupted_at_the_end(tmp_path: Path, hanging: float, said: str) -> None:
+    """It fails if it has had its time. The results of the others stay."""
+    file = tmp_path / "test_it.py"
+    file.write_text(SLOW_TESTS.format(hanging=hanging), encoding="utf-8")
+    started = time.monotonic()
+    result = checks.pytest("it", ["-p", "tests.support.deadline", str(file)]).run(Phase("test"))
+    assert time.monotonic() - started < 600
+    assert (result.passed, bool(result.failed)) == (1, hanging < 5)
+    [slow, *_] = [text for name, text in result.complaints + result.skipped if name.endswith("test_slow")]
+    assert said in slow
+    assert [text for name, text in result.skipped if name.endswith("test_next")] == [deadline.LEFT_OUT]
 
 
 def test_scenarios_are_kept_apart_by_the_hosts_of_their_own_lab() -> None:
