@@ -79,6 +79,10 @@ options:
       owner is refused.
     type: list
     elements: dict
+  patient_owners:
+    description: Whether the owners of databases may be idle in a transaction for an hour.
+    type: bool
+    default: false
   pooler: {description: Role of the pooler., type: str}
   monitor: {description: Role that may read all metrics but no data., type: str}
 """
@@ -91,6 +95,8 @@ primary: {description: Whether this member is the primary., type: bool, returned
 
 SOCKET = "/var/run/postgresql"
 SPARE = "_rotation"
+# Migrations hold their lock in an idle transaction while another connection works. Keycloak's do.
+IDLE, OWNERS_IDLE = "idle_in_transaction_session_timeout", "3600s"
 # Patroni reloads in its next loop, and waits a second for PostgreSQL.
 RELOAD_SECONDS = 10
 # Keys of the dynamic configuration that operators set with patronictl.
@@ -456,6 +462,7 @@ class Databases:
             for user in self._module.params["users"]:
                 self._user(cursor, user["name"], user["password"], known)
             self._spares(cursor, known)
+            self._patience(cursor)
             self._replication(cursor)
             if pooler not in known:
                 self._change(cursor, f"created the role {pooler}", f'CREATE ROLE "{pooler}" LOGIN')
@@ -516,6 +523,23 @@ class Databases:
                 # PgBouncer keeps idle connections.
                 end = f"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '{spare}'"  # noqa: S608
                 self._change(cursor, f"removed the role {spare}", end, f'DROP ROLE "{spare}"')
+
+    def _patience(self, cursor: Any) -> None:  # noqa: ANN401
+        """Give the owners of databases time for migrations, or take it back. A limit that was set by hand stays."""
+        params = self._module.params
+        owners = {database["owner"] for database in params["databases"] if params["patient_owners"]}
+        cursor.execute(
+            "SELECT rolname, split_part(setting, '=', 2) FROM pg_roles, unnest(rolconfig) AS setting "
+            "WHERE split_part(setting, '=', 1) = %s",
+            (IDLE,),
+        )
+        limits = dict(cursor.fetchall())
+        for name in (user["name"] for user in params["users"]):
+            is_owner = name.removesuffix(SPARE) in owners or name in owners
+            if is_owner and name not in limits:
+                self._change(cursor, f"set {IDLE} of {name}", f"ALTER ROLE \"{name}\" SET {IDLE} = '{OWNERS_IDLE}'")
+            elif not is_owner and limits.get(name) == OWNERS_IDLE:
+                self._change(cursor, f"reset {IDLE} of {name}", f'ALTER ROLE "{name}" RESET {IDLE}')
 
     def _replication(self, cursor: Any) -> None:  # noqa: ANN401
         """Grant what Patroni grants once, when it creates the cluster. It may have been stopped before it got there."""
@@ -638,6 +662,7 @@ def main() -> None:
                     "keep_owner": {"type": "bool", "default": False},
                 },
             },
+            "patient_owners": {"type": "bool", "default": False},
             "pooler": {"type": "str"},
             "monitor": {"type": "str"},
         },

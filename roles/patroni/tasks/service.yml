@@ -30,6 +30,7 @@
       {{ patroni_databases
          + topology_needs.databases | community.general.keep_keys(target=['name', 'owner', 'users', 'extensions'])
            | map('combine', {'keep_owner': true}) }}
+    patient_owners: "{{ 'idle_in_transaction_session_timeout' not in patroni_parameters | map('lower') }}"
     pooler: "{{ __patroni_pooler_user }}"
     monitor: "{{ __patroni_monitor_user }}"
   register: __patroni_member

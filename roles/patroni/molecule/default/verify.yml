@@ -129,6 +129,17 @@
       register: patroni_super
       failed_when: patroni_super.rc == 0 or 'pg_hba.conf rejects' not in patroni_super.stderr
 
+    - name: Check that only an owner may be idle in a transaction for long
+      ansible.builtin.command: >-
+        {{ patroni_psql }} '{{ patroni_login }} dbname=orders user={{ item.user }} sslmode=verify-full'
+        -c 'SHOW idle_in_transaction_session_timeout'
+      environment: {PGPASSWORD: "{{ lookup('ansible.builtin.vars', item.user ~ '_database_password') }}"}
+      loop: [{user: orders_owner, limit: 1h}, {user: orders, limit: 1min}]
+      changed_when: false
+      register: patroni_idle
+      failed_when: patroni_idle.stdout != item.limit
+      when: inventory_hostname == patroni_primary
+
     - name: Create a table as the owner
       ansible.builtin.command: >-
         {{ patroni_psql }} '{{ patroni_login }} dbname=orders user=orders_owner sslmode=verify-full'
@@ -193,7 +204,23 @@
           become_user: postgres
           changed_when: true
 
-        - name: Run the role
+        - name: Run the role, with the inventory's own limit for idle transactions
+          ansible.builtin.include_role:
+            name: patroni
+          vars:
+            patroni_parameters: {idle_in_transaction_session_timeout: 60s}
+
+        - name: Check that owners have no other limit
+          ansible.builtin.command:
+            cmd: psql --no-psqlrc --tuples-only --no-align postgres
+            stdin: SELECT count(*) FROM pg_roles WHERE rolconfig::text LIKE '%idle%'
+          become: true
+          become_user: postgres
+          changed_when: false
+          register: patroni_patient
+          failed_when: patroni_patient.stdout != '0'
+
+        - name: Run the role with its defaults
           ansible.builtin.include_role:
             name: patroni
 
