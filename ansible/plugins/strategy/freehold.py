@@ -20,6 +20,7 @@ from typing import TYPE_CHECKING, Any
 
 from ansible.inventory.manager import InventoryManager
 from ansible.plugins.loader import callback_loader, shell_loader
+from ansible_collections.freehold.platform.plugins.plugin_utils.shared_work import SHARED
 
 from ansible import constants
 
@@ -87,6 +88,7 @@ class StrategyModule(Linear):
 
     def _queue_task(self, *arguments: object, **named: object) -> None:
         """Fork the process for a task."""
+        SHARED.collect()
         # Otherwise the fork's garbage collector visits all inherited objects, and the kernel must copy their pages.
         gc.freeze()
         try:
