@@ -368,7 +368,10 @@ class Node:
         _, out, _ = self._module.run_command(
             ["journalctl", "--unit=rabbitmq-server", "--lines=200", "--output=cat", "--no-pager"]
         )
-        return "\n".join([line for line in out.splitlines() if "[error]" in line][-8:])
+        errors = "\n".join(line for line in out.splitlines() if "[error]" in line)
+        # The cause of a failed start comes first, and long reports of crashed processes follow.
+        _, failed, rest = errors.rpartition("BOOT FAILED")
+        return "\n".join((failed + rest).splitlines()[:8] if failed else rest.splitlines()[-8:])
 
 
 STATES: dict[str, Callable[[Node], None]] = {
