@@ -1,0 +1,19 @@
+"""Ports that the kernel chooses for outgoing connections."""
+
+from __future__ import annotations
+
+from tests.support.site import Site
+
+SETTINGS = "cat /proc/sys/net/ipv4/ip_local_port_range /proc/sys/net/ipv4/ip_local_reserved_ports"
+
+
+def test_no_outgoing_connection_can_take_the_port_of_a_server(site: Site) -> None:
+    """That server would not start for as long as the connection lasts."""
+    for host in site.addresses:
+        first, last, *reserved = site.ask(host, SETTINGS).replace(",", " ").split()
+        chosen = set(range(int(first), int(last) + 1))
+        for ends in (ports.split("-") for ports in reserved):
+            chosen -= set(range(int(ends[0]), int(ends[-1]) + 1))
+        listening = [line.split()[3] for line in site.ask(host, "ss --no-header -ltn").splitlines()]
+        assert listening
+        assert [address for address in listening if int(address.rpartition(":")[2]) in chosen] == [], host
