@@ -15,5 +15,7 @@ def test_no_outgoing_connection_can_take_the_port_of_a_server(site: Site) -> Non
         for ends in (ports.split("-") for ports in reserved):
             chosen -= set(range(int(ends[0]), int(ends[-1]) + 1))
         listening = [line.split()[3] for line in site.ask(host, "ss --no-header -ltn").splitlines()]
+        # Programs ask the kernel for any free port on loopback.
+        listening = [address for address in listening if not address.startswith(("127.", "[::ffff:127.", "[::1]"))]
         assert listening
         assert [address for address in listening if int(address.rpartition(":")[2]) in chosen] == [], host
