@@ -52,11 +52,16 @@ PLAY = r"""
     # The same text as an expression and as a template.
     - debug: {var: "1 + 1"}
     - debug: {msg: "{{ lookup('template', 'sum.j2') }}"}
+    # A role that is included later takes over a filter.
+    - debug: {msg: "{{ 'a' | upper }}"}
+    - include_role: {name: own}
+    - debug: {msg: "{{ 'a' | upper }}"}
     - block:
         - debug: {msg: "{{ 1 | freehold.platform.missing }}"}
       rescue:
         - debug: {msg: "{{ 'missing' in ansible_failed_result.msg }}"}
 """
+OWN_FILTER = "class FilterModule:\n    def filters(self):\n        return {'upper': lambda text: 'own'}\n"
 TEMPLATES = {"backslash": r'{{ "a\nb" }}', "block": "{% if true %}\nx{% endif %}", "sum": "1 + 1"}
 
 
@@ -80,6 +85,8 @@ def run(folder: Path, shared: str) -> tuple[dict[str, list[object]], int]:
 def test_tasks_compile_a_text_once_and_render_it_for_each_host(tmp_path: Path) -> None:
     (tmp_path / "vars_plugins").mkdir()
     (tmp_path / "vars_plugins/counter.py").write_text(COUNTER)
+    (tmp_path / "roles/own/filter_plugins").mkdir(parents=True)
+    (tmp_path / "roles/own/filter_plugins/own.py").write_text(OWN_FILTER)
     (tmp_path / "play.yml").write_text(PLAY)
     for name, text in TEMPLATES.items():
         (tmp_path / f"{name}.j2").write_text(text)
@@ -87,6 +94,7 @@ def test_tasks_compile_a_text_once_and_render_it_for_each_host(tmp_path: Path) -
     assert shared == alone
     for host in ("one", "two"):
         assert shared[host][:9] == [host, host, host, "a\\nb", "a\nb", "x", "\nx", 2, "1 + 1"]
+        assert [said for said in shared[host][9:] if said in {"A", "own"}] == ["A", "own"]
         assert shared[host][-1] is True
     assert (each, once) == (12, 2)
 

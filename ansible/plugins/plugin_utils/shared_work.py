@@ -12,7 +12,7 @@ import marshal
 import os
 import struct
 import tempfile
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import suppress
 from contextvars import ContextVar
 from hashlib import blake2b
@@ -70,21 +70,14 @@ class SharedWork:
     def __init__(self) -> None:
         self._reports = Reports()
         self._code: dict[bytes, CodeType] = {}
-        self._plugins: dict[tuple[str, str], object] = {}
         self._main = os.getpid()
-        self._is_on = __version__.startswith(KNOWN_VERSION) and os.environ.get("FREEHOLD_SHARED_WORK") != "0"
-        if self._is_on:
+        if __version__.startswith(KNOWN_VERSION) and os.environ.get("FREEHOLD_SHARED_WORK") != "0":
             self._share_templates()
-            for kind, loader in LOADERS.items():
-                loader.get = self._sharing(kind, loader.get)
+            for kind in LOADERS:
+                self._share_plugins(kind)
 
     def collect(self) -> None:
         """Take over what tasks have reported. The main process calls this before it forks."""
-        if not self._is_on:
-            return
-        # One short name loads all plugins that have one.
-        filter_loader.get("bool")
-        test_loader.get("changed")
         for key, value in self._reports.unread():
             if isinstance(value, CodeType):
                 self._code[key] = value
@@ -101,21 +94,25 @@ class SharedWork:
         if os.getpid() != self._main:
             self._reports.write((key, value))
 
-    def _sharing(self, kind: str, get: Callable[..., object]) -> Callable[..., object]:
-        """Return a function that finds a filter or test. Ansible searches all files of its collection each time."""
+    def _share_plugins(self, kind: str) -> None:
+        """Remember each filter or test. Ansible searches a whole collection each time, also for those of Jinja."""
+        loader, found = LOADERS[kind], dict[str, object]()
+        get, clear = loader.get, loader._clear_caches
 
         def shared(name: str, *arguments: object, **named: object) -> object:
-            # A role can bring a plugin that takes over a short name.
-            if arguments or named or name.count(".") < 2 or name.startswith("ansible.legacy."):
+            if arguments or named:
                 return get(name, *arguments, **named)
-            if (kind, name) not in self._plugins:
-                if (found := get(name)) is None:
-                    return None
-                self._plugins[kind, name] = found
+            if name not in found:
+                found[name] = get(name)
                 self._report(kind, "".join(name))  # without Ansible's tags
-            return self._plugins[kind, name]
+            return found[name]
 
-        return shared
+        def forget() -> None:
+            """Forget them when a role brings plugins, which can take over short names."""
+            found.clear()
+            clear()
+
+        loader.get, loader._clear_caches = shared, forget
 
     def _share_templates(self) -> None:
         from ansible._internal._templating import _jinja_bits  # noqa: PLC0415  (only the known version has it)
