@@ -75,8 +75,6 @@ def lint(current: Phase) -> Result:
     scripts = [name for name in _scripts(b"#!/usr/bin/env python3", b"#!/usr/bin/python3") if not Path(name).suffix]
     sources = [*python, *(name for name in scripts if name.startswith("roles/"))]
     shell = sorted({*tracked("*.sh"), *_scripts(b"#!/bin/sh", b"#!/usr/bin/env bash")})
-    names = ("unit", "consistency", "inventory", "vagrant", "docs", "package")
-    suites = [f"tests/{name}" for name in names if tracked(f"tests/{name}/test_*.py")]
     checks = [
         # It has Ansible check the syntax of every playbook.
         Check("ansible-lint", ["ansible-lint", "--offline", "--nocolor"]),
@@ -90,9 +88,10 @@ def lint(current: Phase) -> Result:
         Check("alert rules", [promtool, "check", "rules", *map(str, paths.rule_files())]),
         Check("alert tests", [promtool, "test", "rules", *tracked("tests/alerts/*.yml")]),
     ]
-    if suites:
-        checks.append(pytest("pytest lint", suites))
-    checks.append(pytest("pytest aws", ["tests/aws"]))
+    # In one process, these would leave a core idle at the end.
+    for name, *more in (("inventory",), ("unit", "consistency"), ("aws",), ("package", "vagrant", "docs")):
+        if suites := [f"tests/{one}" for one in (name, *more) if tracked(f"tests/{one}/test_*.py")]:
+            checks.append(pytest(f"pytest {name}", suites))
     return run_checks([replace(check, is_patient=True) for check in checks], current)
 
 
