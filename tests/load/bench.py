@@ -65,7 +65,7 @@ def _others(running: References, requests: mix.Mix, rate: int) -> Json:
 class Shop:
     """The platform under test, with its products and customers."""
 
-    def __init__(self, site: sites.Site, tokens: list[str]) -> None:
+    def __init__(self, site: sites.Site, tokens: list[str], rest_seconds: float = REST_SECONDS) -> None:
         """Create the products, place an order for each customer, and measure the platform at rest."""
         self._site, self._edge, self._mix = site, Server(site.url, site.authority), mix.Mix(tokens)
         self._customers = "', '".join(customers.subject(token) for token in tokens)
@@ -75,7 +75,7 @@ class Shop:
         watch.wait_for(lambda: sorted({answer.error for answer in vegeta.send(self._edge, probes)} - {""}))
         self._orders = self._mix.prepare(self._edge)
         self._settle([])
-        self._meter = Meter(partial(units.processor_seconds, site), REST_SECONDS)
+        self._meter = Meter(partial(units.processor_seconds, site), rest_seconds)
         self._memory = {part: used >> 20 for part, used in units.memory_bytes(site)[0].items()}
 
     def _settle(self, answers: list[Answer]) -> None:
@@ -84,9 +84,9 @@ class Shop:
         count = f"SELECT count(*) FROM orders WHERE customer_id IN ('{self._customers}')"  # noqa: S608  (UUIDs)
         watch.wait_for(lambda: [] if int(self._site.sql(count)[0][0]) >= len(self._orders) else ["orders are missing"])
 
-    def load(self, rate: int) -> Json:
+    def load(self, rate: int, seconds: int = SECONDS) -> Json:
         """Return response times, errors and cost at a rate."""
-        return self._meter.load(self._edge, self._mix.requests(rate * SECONDS), rate, self._settle)
+        return self._meter.load(self._edge, self._mix.requests(rate * seconds), rate, self._settle)
 
     def findings(self) -> Json:
         """Return what is wrong with the orders, and what the platform uses at rest."""
