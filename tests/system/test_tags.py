@@ -140,7 +140,7 @@ def test_a_digest_of_another_registry_and_a_number_that_changes(site: Site, vend
     command = ["python3", "/opt/serve.py", *serve[3:]]
     added["pinned"] = entry | {"number": 62, "image": f"{REPOSITORY}:3", "command": command}
     variables_file(site).write_text(json.dumps(added), encoding="utf-8")
-    freehold("converge", seconds=SECONDS)
+    freehold("converge", seconds=2 * SECONDS)  # it runs two playbooks
     assert running(site, "pinned") == {following}
     with people.browser(site) as client:
         watch.wait_for(lambda: [] if (answer := client.get("/apt/")).is_success else [answer.text])
