@@ -169,10 +169,11 @@ __base_apt_problems: "{{ base_apt_sources | default([]) | freehold.platform.apt_
 __base_apt_download: >-
   apt-get update --quiet --error-on=any --no-list-cleanup -o Dir::Etc::SourceList=%s -o Dir::Etc::SourceParts=-
 
-# Ports of servers in or near the range for outgoing connections. A server cannot start while a connection has its port.
+# The first and last port for outgoing connections. A server cannot start while such a connection has its port.
+__base_outgoing_ports: [20000, 60999]
 __base_reserved_ports: >-
-  {{ [topology_all_access | map(attribute='ports'), topology_ports.values() | list] | flatten | map('string')
-     | select('match', '([0-9]+-)?[0-9]{5}$') | unique | sort }}
+  {{ [topology_all_access | map(attribute='ports'), topology_ports.values() | list] | flatten
+     | freehold.platform.reserved_ports(*__base_outgoing_ports) }}
 
 __base_units:
   - {file: /etc/systemd/journald.conf.d/10-freehold.conf, unit: systemd-journald, state: restarted}
