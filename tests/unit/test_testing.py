@@ -195,11 +195,12 @@ deadline.HANGING_SECONDS, deadline.AGAIN_SECONDS = {hanging}, 0.2
 
 @pytest.fixture
 def slow_to_clean():
+    os.environ["FREEHOLD_TESTS_UNTIL"] = os.environ["FREEHOLD_TESTS_END"] = str(time.time() + 1)
     yield
     time.sleep(600)
 
-def test_sets_the_time():
-    os.environ["FREEHOLD_TESTS_UNTIL"] = os.environ["FREEHOLD_TESTS_END"] = str(time.time() + 5)
+def test_quick():
+    pass
 
 def test_slow(slow_to_clean):
     try:
@@ -212,7 +213,7 @@ def test_next():
 """
 
 
-@pytest.mark.parametrize(("hanging", "said"), [(600, "interrupted after"), (0.1, "still not finished after")])
+@pytest.mark.parametrize(("hanging", "said"), [(600, "interrupted after"), (0, "still not finished after")])
 def test_a_test_of_the_system_is_interrupted_at_the_end(tmp_path: Path, hanging: float, said: str) -> None:
     """It fails if it has had its time. The results of the others stay."""
     file = tmp_path / "test_it.py"
@@ -220,7 +221,7 @@ def test_a_test_of_the_system_is_interrupted_at_the_end(tmp_path: Path, hanging:
     started = time.monotonic()
     result = checks.pytest("it", ["-p", "tests.support.deadline", str(file)]).run(Phase("test"))
     assert time.monotonic() - started < 600
-    assert (result.passed, bool(result.failed)) == (1, hanging < 5)
+    assert (result.passed, bool(result.failed)) == (1, hanging == 0)
     [slow, *_] = [text for name, text in result.complaints + result.skipped if name.endswith("test_slow")]
     assert said in slow
     assert [text for name, text in result.skipped if name.endswith("test_next")] == [deadline.LEFT_OUT]
