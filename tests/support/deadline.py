@@ -14,8 +14,8 @@ from freehold import testing
 
 # This file runs last, and says what left the lab during all other tests.
 LAST = "test_private_networks.py"
-# No test of `make test` needs this long, even on a slow machine.
-HANGING_SECONDS = 20 * 60
+# The longest test of `make test`, the deploy, takes eight minutes, and a slow machine needs three times as long.
+HANGING_SECONDS = 30 * 60
 # Cleaning up can wait as long as the test did, so it is interrupted too.
 AGAIN_SECONDS = 10
 LEFT_OUT = f"{testing.TOO_SLOW}: make test-full PART=system"
