@@ -242,7 +242,8 @@ def in_whole_lab(
         total = run_checks([Check("up", [sys.executable, "-m", "freehold", "up"], env)], current)
         if not total.failed:
             total += run_checks([pytest(name, suites, {**env, **(more or {})})], current)
-            if time.time() > float((more or {}).get(END, "inf")):  # the test of this had no time
+            # After the end, pytest skips its own check of what left the lab.
+            if time.time() > float((more or {}).get(END, "inf")):
                 total += _nothing_left(_lab(env))
         return total
 
