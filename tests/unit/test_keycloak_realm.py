@@ -7,6 +7,7 @@ import threading
 import time
 from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from types import SimpleNamespace
 
 import pytest
 
@@ -60,8 +61,15 @@ def test_a_request_that_a_new_token_does_not_help_fails(url: str) -> None:
         module.Keycloak(url, "admin", "secret", 60).get("/forbidden")
 
 
-def test_a_request_that_takes_too_long_is_named_with_the_variable_that_helps(url: str) -> None:
+@pytest.mark.parametrize(("invited", "advice"), [(None, "raise keycloak_start_seconds."), ("ada", "try again.")])
+def test_a_request_that_takes_too_long_is_named_with_what_helps(
+    url: str, invited: str | None, advice: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     keycloak = module.Keycloak(url, "admin", "secret", 60)
     keycloak.seconds = 0.1
-    with pytest.raises(TimeoutError, match=r"GET /admin/realms/slow within 0\.1 s.*keycloak_start_seconds"):
-        keycloak.get("/slow")
+    monkeypatch.setattr(module, "wait_until_ready", lambda *_: keycloak.get("/slow"))
+    failure: dict[str, str] = {}
+    asked = SimpleNamespace(params={"ready_url": url, "timeout": 1, "invited": invited})
+    module.run(asked, failure.update)
+    assert failure["msg"].startswith("Keycloak did not answer GET /admin/realms/slow within 0.1 s.")
+    assert failure["msg"].endswith(advice)

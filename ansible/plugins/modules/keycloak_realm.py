@@ -121,10 +121,7 @@ class Keycloak:
             text = error.read().decode(errors="replace")[:300]
             raise KeycloakError(f"{method} {path}: {error.code} {text}") from error
         except TimeoutError as error:
-            raise TimeoutError(
-                f"Keycloak did not answer {method} {path} within {self.seconds:g} s. `make logs SERVICE=keycloak` "
-                "shows why. If it only needs more time, raise keycloak_start_seconds."
-            ) from error
+            raise TimeoutError(f"Keycloak did not answer {method} {path} within {self.seconds:g} s.") from error
         return json.loads(body) if body else None
 
     def _as_admin(self, method: str, path: str, data: bytes | None) -> Any:  # noqa: ANN401
@@ -301,7 +298,7 @@ def wait_until_ready(url: str, seconds: int) -> None:
     """Wait until Keycloak reports that it is ready.
 
     Raises:
-        KeycloakError: it was not ready in time.
+        TimeoutError: it was not ready in time.
     """
     until = time.monotonic() + seconds
     while True:
@@ -309,10 +306,7 @@ def wait_until_ready(url: str, seconds: int) -> None:
             open_url(url, timeout=5, use_proxy=False).close()
         except (URLError, OSError) as error:
             if time.monotonic() > until:
-                raise KeycloakError(
-                    f"Keycloak is not ready after {seconds} s ({error}). `make logs SERVICE=keycloak` shows why. If it "
-                    "only needs more time, raise keycloak_start_seconds."
-                ) from error
+                raise TimeoutError(f"Keycloak is not ready after {seconds} s ({error}).") from error
             time.sleep(0.5)
         else:
             return
@@ -341,6 +335,9 @@ def run(module: AnsibleModule, fail: Callable[..., None]) -> None:
                 realm.client({**client, "secret": asked["client_secrets"][client["clientId"]]})
             if asked["operators"] is not None:
                 realm.operators().apply(asked["operators"])
+    except TimeoutError as error:
+        advice = "try again" if asked["invited"] else "raise keycloak_start_seconds"
+        fail(msg=f"{error} `make logs SERVICE=keycloak` shows why. If it only needs more time, {advice}.")
     except (KeycloakError, URLError, OSError, ValueError) as error:
         fail(msg=str(error))
     else:
