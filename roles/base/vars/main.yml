@@ -151,6 +151,9 @@ __base_files:
   - {content: "[Slice]\nCPUWeight=25\n", dest: /etc/systemd/system/user.slice.d/freehold.conf}
   - {src: journald.conf.j2, dest: /etc/systemd/journald.conf.d/10-freehold.conf}
   - {src: sysctl.conf.j2, dest: /etc/sysctl.d/60-freehold.conf}
+  # This file sorts first, so that an operator's own list stays in force.
+  - content: "-net.ipv4.ip_local_reserved_ports = {{ __base_reserved_ports | join(',') }}\n"
+    dest: /etc/sysctl.d/00-freehold-ports.conf
   - {src: hosts.j2, dest: /etc/hosts}
   # Otherwise cloud-init, if it is installed, may overwrite /etc/hosts at each boot.
   - {content: "manage_etc_hosts: false\n", dest: /etc/cloud/cloud.cfg.d/99-freehold.cfg}
@@ -178,4 +181,5 @@ __base_reserved_ports: >-
 __base_units:
   - {file: /etc/systemd/journald.conf.d/10-freehold.conf, unit: systemd-journald, state: restarted}
   - {file: /etc/sysctl.d/60-freehold.conf, unit: systemd-sysctl, state: restarted}
+  - {file: /etc/sysctl.d/00-freehold-ports.conf, unit: systemd-sysctl, state: restarted}
   - {file: /etc/chrony/conf.d/freehold.conf, unit: chrony, state: restarted}
