@@ -527,7 +527,15 @@ class Databases:
     def _patience(self, cursor: Any) -> None:  # noqa: ANN401
         """Give the owners of databases time for migrations, or take it back. A limit that was set by hand stays."""
         params = self._module.params
+        # A setting of a role would override that of its database.
+        cursor.execute(
+            "SELECT datname FROM pg_database, pg_db_role_setting, unnest(setconfig) AS setting "
+            "WHERE setdatabase = oid AND setrole = 0 AND split_part(setting, '=', 1) = %s",
+            (IDLE,),
+        )
+        limited = {name for (name,) in cursor.fetchall()}
         owners = {database["owner"] for database in params["databases"] if params["patient_owners"]}
+        owners -= {database["owner"] for database in params["databases"] if database["name"] in limited}
         cursor.execute(
             "SELECT rolname, split_part(setting, '=', 2) FROM pg_roles, unnest(rolconfig) AS setting "
             "WHERE split_part(setting, '=', 1) = %s",

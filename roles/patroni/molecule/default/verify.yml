@@ -220,9 +220,32 @@
           register: patroni_patient
           failed_when: patroni_patient.stdout != '0'
 
+        - name: Give a database a limit of its own
+          ansible.builtin.command: >-
+            psql --no-psqlrc -c "ALTER DATABASE orders SET idle_in_transaction_session_timeout = 7000"
+          become: true
+          become_user: postgres
+          changed_when: true
+
         - name: Run the role with its defaults
           ansible.builtin.include_role:
             name: patroni
+
+        - name: Check that its owner has no limit that would override it
+          ansible.builtin.command:
+            cmd: psql --no-psqlrc --tuples-only --no-align postgres
+            stdin: SELECT count(*) FROM pg_roles WHERE rolname = 'orders_owner' AND rolconfig::text LIKE '%idle%'
+          become: true
+          become_user: postgres
+          changed_when: false
+          register: patroni_patient
+          failed_when: patroni_patient.stdout != '0'
+
+        - name: Take the database's limit back
+          ansible.builtin.command: psql --no-psqlrc -c "ALTER DATABASE orders RESET idle_in_transaction_session_timeout"
+          become: true
+          become_user: postgres
+          changed_when: true
 
         - name: Check that the rights are back
           ansible.builtin.command:
