@@ -104,13 +104,13 @@ def receiver(site: Site) -> Iterator[tuple[str, list[Message]]]:
             server.shutdown()
 
 
-def configure(role: str, hosts: str = "", **variables: object) -> None:
+def configure(role: str, hosts: str = "", *, tasks_from: str = "main", **variables: object) -> None:
     """Apply one role to a group as site.yml does, but with other variables; by default, the group has the role's name.
 
     Raises AssertionError with the output.
     """
     inventory = os.environ.get("FREEHOLD_INVENTORY", "lab")
-    included = ("-m", "ansible.builtin.include_role", "-a", f"name={role}")
+    included = ("-m", "ansible.builtin.include_role", "-a", f"name={role} tasks_from={tasks_from}")
     printed = subprocess.run(
         ["ansible", hosts or role, "-i", f"inventories/{inventory}", "-b", *included, "-e", json.dumps(variables)],
         capture_output=True,

@@ -51,6 +51,11 @@ DNS_CHECK_SECONDS = 3
 ROUTER_SECONDS = 2
 
 
+def has_http2(path: str) -> bool:
+    """Return whether a client has a connection with HTTP/2."""
+    return any(row["svname"] == "FRONTEND" and int(row["h2_open_connections"] or 0) for row in statistics(path))
+
+
 def drain(parameters: dict[str, Any]) -> None:
     """Let users' connections end, and give the virtual IP up."""
     ports, vip = parameters["ports"], parameters["vip"]
@@ -59,10 +64,13 @@ def drain(parameters: dict[str, Any]) -> None:
         time.sleep(DNS_CHECK_SECONDS + parameters["announce_seconds"])
     tell(parameters["socket"], "add map virt@edge leaving 1")
     older = clients(ports)
-    wait_for(lambda: not older & clients(ports), IDLE_SECONDS, pause=0.5)
+    # Each request costs a TLS handshake from now on, so the end of busy connections is noticed at once.
+    if not wait_for(lambda: not older & clients(ports), 2, pause=0.05):
+        wait_for(lambda: not older & clients(ports), IDLE_SECONDS, pause=0.5)
     with no_new_connections(ports, "drop" if vip or parameters["bgp"] else "reject with tcp reset"):
-        if not wait_for(lambda: not clients(ports), 0.3, pause=0.02):
-            # Only a process that stops tells clients of HTTP/2 to close their connections.
+        wait_for(lambda: not clients(ports) or has_http2(parameters["socket"]), LAST_REQUESTS_SECONDS, pause=0.02)
+        if has_http2(parameters["socket"]):
+            # Only a process that stops tells these clients to close their connections. New ones wait meanwhile.
             run("systemctl", "reload", "haproxy")
             wait_for(lambda: not clients(ports), LAST_REQUESTS_SECONDS, pause=0.02)
         if units := ["keepalived"] * bool(vip) + ["edge-bgp"] * parameters["bgp"]:
