@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 import time
 from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
 
@@ -92,13 +91,13 @@ def _borne(site: sites.Site, probes: tuple[float, float], share: float, *, mixed
     skus = ("PROBE-1",)
     ledger.stock_up(site, skus)
     time.sleep(5)
-    rest = _idle_processors(PROBE_SECONDS)
+    rest = speed.idle_processors(PROBE_SECONDS)
     taken = []
     fewer, most = probes
     for probe in probes:
         with Load(site, skus, rate=probe, most_seconds=60, name=f"probe-{probe:g}", mixed=mixed).running():
             time.sleep(5)
-            taken.append(rest - _idle_processors(PROBE_SECONDS))
+            taken.append(rest - speed.idle_processors(PROBE_SECONDS))
     borne = speed.bearable_rate(rest, share, dict(zip(probes, taken, strict=True)))
     print(
         f"of {rest:.2f} processors idle at rest {fewer:g} requests a second take {taken[0]:.2f} "
@@ -107,15 +106,3 @@ def _borne(site: sites.Site, probes: tuple[float, float], share: float, *, mixed
     if borne < LEAST_RATE:
         pytest.skip(f"{testing.TOO_BUSY}: it takes {borne:.0f} requests a second, and {LEAST_RATE:.0f} are needed")
     return float(round(min(borne, most)))
-
-
-def _idle_processors(seconds: float) -> float:
-    """Return how many of this machine's processors had nothing to do on average for some seconds."""
-
-    def ticks() -> float:
-        _, _, _, _, idle, waiting, *_ = Path("/proc/stat").read_text(encoding="ascii").split("\n")[0].split()
-        return sum(map(int, (idle, waiting))) / os.sysconf("SC_CLK_TCK")
-
-    before, started = ticks(), time.monotonic()
-    time.sleep(seconds)
-    return (ticks() - before) / (time.monotonic() - started)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator
@@ -10,10 +11,9 @@ from contextlib import AbstractContextManager, contextmanager
 
 import pytest
 
-from tests.support import health, ledger
+from tests.support import health, ledger, speed
 from tests.support.orders import Load
 from tests.support.site import ROOT, Site
-from tests.support.speed import LEAST_RATE
 
 REPORT = ROOT / "build" / "drills.json"
 SKUS = ("DRILL-1", "DRILL-2", "DRILL-3")
@@ -21,20 +21,30 @@ RATE, ORDERS_SHARE = 100.0, 0.1
 CALM_SECONDS = 10
 # A machine carries a rate if it meets the platform's objective for response times while nothing else happens.
 CARRIED_P99_MS = 100
-# The goal. Hosts of a lab share their cores with the one that starts, so a machine may instead take some times as long
-# as it does without the drill. In a short drill, the pause of a switchover alone has more than 1 % of the requests.
-P99_MS, P99_TIMES, LONG_SECONDS = 250, 10, 120
+# The full rate must leave this much idle. A lab's hosts share their cores, and one that starts takes 0.6 of them.
+SPARE_PROCESSORS = 0.8
+P99_MS, LONG_SECONDS = 250, 120
+# `make test` runs on any machine, so it only looks for failed requests, at a rate that may leave nothing idle.
+IS_TIMED = bool(os.environ.get("FREEHOLD_FULL") or os.environ.get("FREEHOLD_PART"))
 
 Drill = Callable[..., AbstractContextManager[None]]
 
 
+def carries(site: Site, rate: float) -> bool:
+    """Return whether the machine carries a rate now. A shared machine changes its speed within minutes."""
+    trial = Load(site, SKUS, rate=rate, name="trial", mixed=True)
+    with trial.running():
+        time.sleep(2)
+        idle = speed.idle_processors(CALM_SECONDS)
+    print(f"trial at {rate:g} a second: {idle:.2f} processors idle, 99 in 100 took {trial.quantile_ms(0.99):.0f} ms")
+    if IS_TIMED and rate == RATE and idle < SPARE_PROCESSORS:
+        return False
+    return not trial.failed and trial.quantile_ms(0.99) < CARRIED_P99_MS
+
+
 def carried(site: Site, rate: float) -> float:
-    """Return the rate, halved until the machine carries it now. A shared machine changes its speed within minutes."""
-    while rate / 2 >= LEAST_RATE:
-        trial = Load(site, SKUS, rate=rate, most_seconds=CALM_SECONDS, name="trial", mixed=True)
-        trial.whole(6 * CALM_SECONDS)
-        if not trial.failed and trial.quantile_ms(0.99) < CARRIED_P99_MS:
-            break
+    """Return the rate, halved until the machine carries it, but not below the least that shows something."""
+    while rate / 2 >= speed.LEAST_RATE and not carries(site, rate):
         rate /= 2
     return rate
 
@@ -48,14 +58,15 @@ def slow_at(load: Load) -> dict[str, int]:
 
 
 @pytest.fixture
-def drill(site: Site, mixed_rate: float) -> Drill:
+def drill(site: Site, request: pytest.FixtureRequest) -> Drill:
     """Return what sends requests while a block works. None may fail, and the platform must be whole afterwards."""
+    most = RATE if IS_TIMED else min(RATE, request.getfixturevalue("mixed_rate"))
 
     @contextmanager
     def under_load(name: str, *, only_orders: bool = False) -> Iterator[None]:
         health.wait_until_whole(site)
         ledger.stock_up(site, SKUS)
-        rate = carried(site, min(RATE, mixed_rate)) * (ORDERS_SHARE if only_orders else 1)
+        rate = carried(site, most) * (ORDERS_SHARE if only_orders else 1)
         load = Load(site, SKUS, rate=rate, name=f"drill-{name}", mixed=not only_orders)
         with load.running():
             time.sleep(CALM_SECONDS)
@@ -84,7 +95,8 @@ def drill(site: Site, mixed_rate: float) -> Drill:
         print(f"drill {name}: {json.dumps(facts)}")
         assert not load.failed, load.complaint()
         assert faults == []
-        if seconds > LONG_SECONDS:
-            assert load.quantile_ms(0.99) < max(P99_MS, P99_TIMES * calm_ms)
+        # The orders alone of a minute are too few for a 99th percentile.
+        if IS_TIMED and (seconds > LONG_SECONDS or not only_orders):
+            assert load.quantile_ms(0.99) < P99_MS
 
     return under_load

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import os
+import time
 from collections.abc import Mapping, Sequence
+from pathlib import Path
 from statistics import quantiles
 
 # With fewer processors idle, what a load takes cannot be told from noise.
@@ -33,3 +36,15 @@ def bearable_rate(idle: float, share: float, taken: Mapping[float, float]) -> fl
     if room < first or idle - second < LEAST_IDLE / 2:
         return fewer * room / first
     return fewer + (most - fewer) * (room - first) / max(second - first, 0.01)
+
+
+def idle_processors(seconds: float) -> float:
+    """Return how many of this machine's processors had nothing to do on average for some seconds."""
+
+    def ticks() -> float:
+        _, _, _, _, idle, waiting, *_ = Path("/proc/stat").read_text(encoding="ascii").split("\n")[0].split()
+        return sum(map(int, (idle, waiting))) / os.sysconf("SC_CLK_TCK")
+
+    before, started = ticks(), time.monotonic()
+    time.sleep(seconds)
+    return (ticks() - before) / (time.monotonic() - started)
