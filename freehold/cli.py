@@ -520,7 +520,8 @@ def _bench(inventory: str, quick: bool, rate: int | None, publish: bool) -> int:
 def _drill(inventory: str, name: str) -> int:
     """Do planned work on a running lab during 100 requests a second, and fail if one of them does.
 
-    The results are in build/drills.json.
+    It also fails if their 99th percentile reaches 250 ms. A slow machine gets fewer requests. The results are in
+    build/drills.json.
     """
     from freehold import drills
 
