@@ -95,7 +95,7 @@ def drill(site: Site, request: pytest.FixtureRequest) -> Drill:
         print(f"drill {name}: {json.dumps(facts)}")
         assert not load.failed, load.complaint()
         assert faults == []
-        # The orders alone of a minute are too few for a 99th percentile.
+        # A short drill with only orders has too few requests for a 99th percentile.
         if IS_TIMED and (seconds > LONG_SECONDS or not only_orders):
             assert load.quantile_ms(0.99) < P99_MS
 

@@ -64,7 +64,7 @@ def drain(parameters: dict[str, Any]) -> None:
         time.sleep(DNS_CHECK_SECONDS + parameters["announce_seconds"])
     tell(parameters["socket"], "add map virt@edge leaving 1")
     older = clients(ports)
-    # Each request costs a TLS handshake from now on, so the end of busy connections is noticed at once.
+    # Each request costs a TLS handshake from now on, so look often at first. Busy connections end soon.
     if not wait_for(lambda: not older & clients(ports), 2, pause=0.05):
         wait_for(lambda: not older & clients(ports), IDLE_SECONDS, pause=0.5)
     with no_new_connections(ports, "drop" if vip or parameters["bgp"] else "reject with tcp reset"):
