@@ -128,7 +128,10 @@ PARTS: dict[str, Part] = {
     "backups": Part(
         "restores to a point in time, and places that fail", _in_lab("backups", "tests/system", layout="three")
     ),
-    "drills": Part("deploys, restarts and updates during requests", _in_lab("drills", "tests/drills", layout="three")),
+    "drills": Part("deploys and restarts during requests", _in_lab("drills", "tests/drills", layout="three")),
+    "drills-hosts": Part(
+        "hosts that are updated or replaced during requests", _in_lab("drills-hosts", "tests/drills", layout="three")
+    ),
     "overload": Part("orders while all hosts lack CPU time", _in_lab("overload", "tests/chaos", layout="three")),
     "rotation": Part(
         "certificates that expire, and a new authority, during requests",

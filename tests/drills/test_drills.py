@@ -93,7 +93,7 @@ def test_restart(site: Site, drill: Drill) -> None:
     assert site.ask_all(site.addresses, ACTIVE) == active
 
 
-@pytest.mark.slow("ten minutes", "drills")
+@pytest.mark.slow("ten minutes", "drills-hosts")
 def test_update(site: Site, drill: Drill) -> None:
     """Every host gets new packages of its stores and proxies, and reboots. The leaders come last."""
     hosts, names = site.groups["data"], [name for group in PACKAGES.values() for name in group]
@@ -114,7 +114,7 @@ def test_update(site: Site, drill: Drill) -> None:
     works(site)
 
 
-@pytest.mark.slow("ten minutes", "drills")
+@pytest.mark.slow("ten minutes", "drills-hosts")
 def test_replace_host(site: Site, drill: Drill) -> None:
     """The host of the PostgreSQL primary is drained, and an empty one takes its place."""
     host, mark = site.primary(), "/var/lib/postgresql/old-disk"
