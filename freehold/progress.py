@@ -63,8 +63,8 @@ class Phase:
     seconds: float = 0.0
 
     def describe(self) -> str:
-        """Return how far the phase is, on one line."""
-        count = f"{self.done}/{self.total}" if self.total else str(self.done or "")
+        """Return how far the phase is, on one line. The total may be an estimate that is too low."""
+        count = f"{self.done}/{self.total}" if self.total >= max(self.done, 1) else str(self.done or "")
         return " ".join(part for part in (count, self.text) if part)
 
     def announce(self, text: str) -> None:
@@ -191,7 +191,9 @@ def _live(current: Phase) -> Iterator[None]:
         task: TaskID = bar.add_task("", name=current.name, text="", total=None)
 
         def draw() -> None:
-            bar.update(task, completed=current.done, total=current.total or None, text=current.describe()[:80])
+            # A full bar would stop the spinner and the clock.
+            total = max(current.total, current.done + 1) if current.total else None
+            bar.update(task, completed=current.done, total=total, text=current.describe()[:80])
 
         with _repeat(0.2, draw):
             yield

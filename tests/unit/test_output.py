@@ -13,7 +13,7 @@ import pytest
 import yaml
 
 from freehold import specs, testing
-from freehold.progress import phase
+from freehold.progress import Phase, phase
 
 
 @pytest.fixture
@@ -78,3 +78,12 @@ def test_progress_is_no_result(capsys: pytest.CaptureFixture[str]) -> None:
     printed = capsys.readouterr()
     assert printed.out == ""
     assert [word in printed.err for word in ("done   good", "half way", "failed bad")] == [True] * 3
+
+
+def test_a_count_does_not_pass_its_total() -> None:
+    """The total is that of the last run, and an update with more hosts has more tasks."""
+    current, shown = Phase("update", total=2), []
+    for _ in range(3):
+        current.step()
+        shown.append(current.describe())
+    assert shown == ["1/2", "2/2", "3"]
