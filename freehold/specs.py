@@ -33,13 +33,18 @@ def roles() -> list[Role]:
     return [read(path) for path in sorted(paths.ROLES.iterdir()) if any((path / file).exists() for file in FILES)]
 
 
+def _load(file: Path) -> dict[str, Any]:
+    """Return the content of a file. Some builds of PyYAML lack the faster parser."""
+    return yaml.load(file.read_text(), getattr(yaml, "CSafeLoader", yaml.SafeLoader)) or {}  # noqa: S506  (safe)
+
+
 def read(path: Path) -> Role:
     """Return the role in a folder, with what the first of its entry points takes."""
     specs = next(file for file in FILES if (path / file).exists())
-    entries = yaml.safe_load((path / specs).read_text())["argument_specs"]
+    entries = _load(path / specs)["argument_specs"]
     main = next(iter(entries.values()))
     file, options = path / "defaults/main.yml", main.get("options") or {}
-    defaults = (yaml.safe_load(file.read_text()) or {}) if file.exists() else {}
+    defaults = _load(file) if file.exists() else {}
     if path.name == SAMPLE:
         options = {name: {**option, "default": defaults[name]} for name, option in options.items()}
     return Role(
