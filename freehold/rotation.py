@@ -169,7 +169,7 @@ def _next_sheet(inventory: str, folder: Path, passphrase: str, code: str) -> She
     return sheet
 
 
-def _begin(inventory: str, code: str) -> None:
+def _begin(inventory: str, state: Path, code: str) -> None:
     """Write the first step into the vault."""
     vault = Vault(inventory)
     changed_images.refuse_waiting(inventory)
@@ -178,7 +178,7 @@ def _begin(inventory: str, code: str) -> None:
         console.print(f"{name} stays: {why}.", markup=False)
     if not plan:
         raise UserError(f"{paths.short(vault.file)} has no secret that can be replaced.")
-    state, sheet = up.Run(inventory, 0.0).state, None
+    sheet = None
     if PASSPHRASE in plan and (sheet := _next_sheet(inventory, state / NEXT, plan[PASSPHRASE]["new"], code)):
         plan[PASSPHRASE]["new"] = sheet.passphrase
     # Hosts must have the old secrets of the vault, and all must answer.
@@ -197,11 +197,11 @@ def _save_keys(inventory: str) -> None:
         backups.make(inventory, test=False)
 
 
-def _steps(inventory: str, code: str, *, downtime: bool) -> Vault:
+def _steps(inventory: str, state: Path, code: str, *, downtime: bool) -> Vault:
     """Do the steps that remain, and return the vault."""
     steps = list(STEPS)
     if not (was_interrupted := bool(Vault(inventory).values.get(VARIABLE))):
-        _begin(inventory, code)
+        _begin(inventory, state, code)
     vault = Vault(inventory)
     while rotation := vault.values.get(VARIABLE):
         if not isinstance(rotation, dict) or rotation.get("step") not in steps:
@@ -223,8 +223,9 @@ def _steps(inventory: str, code: str, *, downtime: bool) -> Vault:
 
 def rotate(inventory: str, code: str = "", *, downtime: bool = False) -> None:
     """Begin a rotation, or continue the one in the vault. `code` is that of the new recovery sheet."""
-    with locked(up.Run(inventory, 0.0).state / "locks" / "rotation"):
-        vault = _steps(inventory, code, downtime=downtime)
+    state = up.Run(inventory, 0.0).state
+    with locked(state / "locks" / "rotation"):
+        vault = _steps(inventory, state, code, downtime=downtime)
     console.print(
         f"The new secrets are in {paths.short(vault.file)}. Give it to the other operators, and save it: "
         f"{hint('backup', inventory=inventory)}",
