@@ -20,7 +20,7 @@ from pathlib import Path
 import yaml
 
 from freehold import paths, playbooks, prerequisites, secrets
-from freehold.checks import LOGS, Check, Result, pytest, run_checks, summarise
+from freehold.checks import BUILD, LOGS, Check, Result, pytest, run_checks, summarise
 from freehold.lab import Lab, cgroups, lab_name, layouts, network
 from freehold.locks import locked
 from freehold.progress import Phase, console, notes, phase
@@ -31,6 +31,8 @@ LAB_INVENTORY = "lab"
 # other test of the whole system. After the last, it interrupts such a test. The summary names what it left out.
 ROLES_MINUTES, SYSTEM_MINUTES, END_MINUTES = 45, 70, 84
 STARTED, UNTIL, END = "FREEHOLD_TESTS_STARTED", "FREEHOLD_TESTS_UNTIL", "FREEHOLD_TESTS_END"
+# Held while linters run. Tests that measure times wait for it.
+LINTING = BUILD / "lint.lock"
 TOO_SLOW = "no time left on this machine"
 TOO_BUSY = "this machine is too slow or too busy"
 # The tier `system` tests these on the whole platform: dashboards, logs, traces, logins, images, replicas and metrics,
@@ -92,7 +94,8 @@ def lint(current: Phase) -> Result:
     for name, *more in (("inventory",), ("unit", "consistency"), ("aws",), ("package", "vagrant", "docs")):
         if suites := [f"tests/{one}" for one in (name, *more) if tracked(f"tests/{one}/test_*.py")]:
             checks.append(pytest(f"pytest {name}", suites))
-    return run_checks([replace(check, is_patient=True) for check in checks], current)
+    with locked(LINTING):
+        return run_checks([replace(check, is_patient=True) for check in checks], current)
 
 
 def app(current: Phase, *, everything: bool = False) -> Result:
@@ -112,14 +115,20 @@ def app(current: Phase, *, everything: bool = False) -> Result:
         return run_checks(halves, current)
 
 
+def server(current: Phase) -> Result:
+    """Install the whole platform on a server that looks like one from a cloud."""
+    with lab("server", current) as env:
+        # Tests of other labs, which may run meanwhile, have tighter time limits than an installation.
+        patient = {cgroups.SHARES: str(cgroups.HOSTS_CPU_SHARES // 4)}
+        return run_checks([pytest("existing server", ["tests/servers"], env | patient)], current)
+
+
 def roles(current: Phase, only: str = "", *, everything: bool = False) -> Result:
     """Test each role on its own hosts.
 
     Molecule runs one scenario for each role, on one lab that all share; three at a time if they use different hosts. If
     one role or everything is asked for, each also shows that a check and a second run change nothing. Otherwise the
     tier `system` shows this for the whole site, and roles that it shows at work are left out here.
-
-    Beside them, the whole platform is installed on a server that looks like one from a cloud.
     """
     everything = everything or bool(only or os.environ.get("FREEHOLD_FULL"))
     names = [Path(path).parts[1] for path in tracked("roles/*/molecule/default/verify.yml")]
@@ -130,18 +139,17 @@ def roles(current: Phase, only: str = "", *, everything: bool = False) -> Result
         if only:
             raise ValueError(f"roles/{only}/molecule/default/verify.yml does not exist")
         return Result()
-    with lab("roles", current, "nine") as env, lab("server", current) as own:
+    with lab("roles", current, "nine") as env:
         _build_images(env, current, "roles")
         playbooks.run("lab", LAB_INVENTORY, current, LOGS / "roles-lab.log", env=env)
         secrets.generate(_lab(env).state / "secrets.yml")
         image = [sys.executable, "-m", "freehold.app_image", "build"]
         current.run(image, LOGS / "roles-service-image.log", env=env, cwd=ROOT)
         groups = _groups(env)
-        checks = [] if everything else [(pytest("existing server", ["tests/servers"], own), {"server1"})]
-        current.done, current.total = 0, len(names) + len(checks)
+        current.done, current.total = 0, len(names)
         changes = {} if everything else {"FREEHOLD_SEQUENCE": "[prepare, converge, verify]"}
         until = math.inf if everything else _after(ROLES_MINUTES)
-        checks += [_scenario(name, env | changes, groups) for name in names]
+        checks = [_scenario(name, env | changes, groups) for name in names]
         result = _run_apart(checks, current, until=until)
         result += _nothing_left(_lab(env))
         result.skipped += [(f"role {name}", "the tier system shows it at work: make test-full") for name in left_out]
@@ -282,8 +290,8 @@ def _build_images(env: dict[str, str], current: Phase, name: str, *prefix: str) 
 
 # What `make test` runs.
 TIERS: dict[str, Callable[[Phase], Result]] = {"lint": lint, "app": app, "roles": roles, "system": system}
-# What it runs ahead of `roles`, during `app`.
-AHEAD: dict[str, Callable[[Phase], Result]] = {"images": images}
+# What belongs to `roles`, and can start during `app`.
+AHEAD: dict[str, Callable[[Phase], Result]] = {"images": images, "server": server}
 # What is run only where it is named.
 SLOW: dict[str, Callable[[Phase], Result]] = {"vm": vm}
 
@@ -329,30 +337,36 @@ def _tier(name: str, role: str) -> tuple[Result, str]:
     return result, f"test-{name:<8} {counts:<40} {time.monotonic() - started:6.0f} s"
 
 
-def _together(names: list[str]) -> list[tuple[list[str], list[str]]]:
-    """Return the tiers in groups: those that run one after the other, and those that run during all of these.
+def _lanes(names: list[str], role: str) -> tuple[list[str], list[str], list[str]]:
+    """Return three rows of tiers that run at the same time: tests of labs, what belongs to `roles`, and the linters.
 
-    Linters run during the tests of servers, which often wait. So does what builds images. The tier `system` measures
-    response times, so it runs alone. A terminal shows one tier at a time, so there each runs alone.
+    Tests of servers often wait, so the other two rows get the CPU time that they leave. A terminal shows one tier at a
+    time, so there each runs alone.
     """
-    with_lint = [name for name in names if name in {"app", "roles"}]
-    if notes.is_terminal or "lint" not in names or not with_lint:
-        return [([name], []) for name in names]
-    meanwhile = ["lint", *(AHEAD if with_lint == ["app", "roles"] else [])]
-    return [(with_lint, meanwhile), *(([name], []) for name in names if name not in {"lint", *with_lint})]
+    # One role needs no whole installation, and `make test-full` has a part for it.
+    ahead = ["server"] if "roles" in names and not (role or os.environ.get("FREEHOLD_FULL")) else []
+    if notes.is_terminal or not {"app", "roles"} & set(names):
+        return [one for name in names for one in (name, *(ahead if name == "roles" else []))], [], []
+    if ahead or {"app", "roles"} <= set(names):
+        ahead.insert(0, "images")
+    return [name for name in names if name != "lint"], ahead, [name for name in names if name == "lint"]
 
 
 def run(names: Iterable[str], role: str = "") -> bool:
     """Run tiers, print the summary, and return whether nothing failed. `role` limits the tier `roles` to that role."""
-    total = Result()
-    lines = []
     os.environ[STARTED] = str(time.time())
-    for one_by_one, meanwhile in _together(list(names)):
-        with ThreadPoolExecutor(len(meanwhile) or 1) as pool:
-            others = [pool.submit(_tier, name, role) for name in meanwhile]
-            for result, line in (*(_tier(name, role) for name in one_by_one), *(other.result() for other in others)):
-                total += result
-                lines.append(line)
+    main, ahead, linters = _lanes(list(names), role)
+    ended = []
+    with ThreadPoolExecutor(2) as pool:
+        others = [pool.submit(lambda row: [_tier(name, role) for name in row], row) for row in (ahead, linters)]
+        for name in main:
+            if name not in {"app", "roles"}:  # no other lab may disturb it
+                wait(others[:1])
+            ended.append(_tier(name, role))
+        ended += [one for other in others for one in other.result()]
     del os.environ[STARTED]
-    summarise(total, lines)
+    total = Result()
+    for result, _ in ended:
+        total += result
+    summarise(total, [line for _, line in ended])
     return not total.failed

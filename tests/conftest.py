@@ -10,6 +10,7 @@ import pytest
 
 from freehold import testing
 from freehold.lab import cgroups
+from freehold.locks import locked
 from tests.support import deadline, ledger, speed, watch
 from tests.support import site as sites
 from tests.support.orders import Load
@@ -90,7 +91,8 @@ def _borne(site: sites.Site, probes: tuple[float, float], share: float, *, mixed
     """
     skus = ("PROBE-1",)
     ledger.stock_up(site, skus)
-    time.sleep(5)
+    with locked(testing.LINTING):  # linters would take all idle CPU time
+        time.sleep(5)
     rest = speed.idle_processors(PROBE_SECONDS)
     taken = []
     fewer, most = probes

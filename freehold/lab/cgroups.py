@@ -12,6 +12,8 @@ from freehold.lab.state import LabState
 # The CPU weight of all hosts of a lab together. Each session of other processes has 1024, and so has each thread of the
 # kernel. More would starve those threads, which carry the hosts' writes and packets.
 HOSTS_CPU_SHARES = 16384
+# The environment variable that gives a lab another weight.
+SHARES = "FREEHOLD_LAB_CPU_SHARES"
 _CPU = Path("/sys/fs/cgroup/cpu")
 _CONTROLLER = "/freehold-controller"
 
@@ -28,7 +30,7 @@ def placing(lab: LabState) -> list[str]:
     # Without a weight of its own, the group of all hosts would get as much CPU time as one other process.
     group = f"{_CPU}{_group(lab)}"
     run("mkdir", "--parents", group)
-    run("tee", f"{group}/cpu.shares", data=str(HOSTS_CPU_SHARES))
+    run("tee", f"{group}/cpu.shares", data=os.environ.get(SHARES, str(HOSTS_CPU_SHARES)))
     return ["--cgroup-parent", _group(lab)]
 
 

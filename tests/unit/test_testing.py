@@ -9,6 +9,7 @@ import threading
 import time
 from functools import partial
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -79,27 +80,41 @@ def test_a_patient_command_lets_all_others_go_first() -> None:
     assert checks.Check("it", ["sh", "-c", "[ $(nice) = 19 ]"], is_patient=True).run(Phase("test")).passed == 1
 
 
-def test_linters_run_while_servers_are_tested_and_the_system_alone(
+def test_linters_run_during_all_tiers_and_no_other_lab_during_the_system(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """The linters end here only when the roles' tests have begun, and these only then."""
-    both = threading.Barrier(2, timeout=60)
-    ran: list[str] = []
+    """Here the installation starts during the app's tests and outlasts the roles. The linters outlast everything."""
+    begun = {name: threading.Event() for name in testing.TIERS | testing.AHEAD}
+    waits_for = {"app": "server", "server": "roles", "lint": "system"}
+    ended: list[str] = []
 
     def tier(name: str, _current: Phase, **_only: str) -> checks.Result:
-        ran.append(name)
-        if name in {"lint", "roles"}:
-            both.wait()
+        begun[name].set()
+        assert begun[waits_for.get(name, name)].wait(60)
+        if name == "server":
+            assert not begun["system"].wait(1)
+        ended.append(name)
         return checks.Result(passed=1)
 
-    for name in testing.TIERS:
-        monkeypatch.setitem(testing.TIERS, name, partial(tier, name))
-    monkeypatch.setitem(testing.AHEAD, "images", partial(tier, "images"))
+    for tiers in (testing.TIERS, testing.AHEAD):
+        for name in tiers:
+            monkeypatch.setitem(tiers, name, partial(tier, name))
     monkeypatch.setattr(testing, "roles", partial(tier, "roles"))
+    monkeypatch.delenv("FREEHOLD_FULL", raising=False)
     assert testing.run(testing.TIERS)
-    assert [name for name in ran if name not in {"lint", "images"}] == ["app", "roles", "system"]
-    assert ran.index("images") < ran.index("system") == 4
-    assert "5 passed, 0 failed, 0 skipped" in capsys.readouterr().out
+    assert [name for name in ended if name not in {"lint", "server"}] == ["images", "app", "roles", "system"]
+    assert "6 passed, 0 failed, 0 skipped" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize("is_terminal", [True, False])
+@pytest.mark.parametrize("role", ["", "etcd"])
+def test_the_installation_on_a_server_belongs_to_all_roles_and_not_to_one(
+    monkeypatch: pytest.MonkeyPatch, role: str, is_terminal: bool
+) -> None:
+    monkeypatch.setattr(testing, "notes", SimpleNamespace(is_terminal=is_terminal))
+    monkeypatch.delenv("FREEHOLD_FULL", raising=False)
+    names = [name for lane in testing._lanes(["roles"], role) for name in lane]
+    assert (names.count("roles"), names.count("server")) == (1, 0 if role else 1)
 
 
 def test_a_tier_whose_other_is_not_asked_for_runs_alone(monkeypatch: pytest.MonkeyPatch) -> None:
