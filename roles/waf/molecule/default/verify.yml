@@ -8,6 +8,31 @@
   roles:
     - role: topology
   tasks:
+    - name: Start the audit log, as a blocked request does
+      ansible.builtin.systemd_service:
+        name: waf-audit.service
+        state: started
+
+    # All checks below must also hold for a WAF that was off.
+    - name: Turn the WAF off
+      ansible.builtin.include_role:
+        name: waf
+        tasks_from: remove.yml
+
+    - name: Turn it on again
+      ansible.builtin.include_role:
+        name: waf
+
+    - name: Wait until HAProxy uses it again
+      ansible.builtin.uri:
+        url: "https://{{ address }}/v1/products?q=%3Cscript%3E"
+        ca_path: "{{ topology_ca_file }}"
+        status_code: 403
+      register: waf_again
+      until: waf_again.status == 403
+      retries: 60
+      delay: 1
+
     - name: Check which requests are blocked
       ansible.builtin.uri:
         url: "https://{{ address }}{{ item.path }}"
