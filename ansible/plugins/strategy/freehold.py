@@ -27,7 +27,7 @@ from ansible import constants
 try:
     if os.environ.get("ANSIBLE_STRATEGY") == "linear":
         raise ImportError("Mitogen is turned off")
-    from ansible_mitogen import affinity, module_finder, planner, transport_config
+    from ansible_mitogen import affinity, mixins, module_finder, planner, transport_config
     from ansible_mitogen.plugins.strategy.mitogen_linear import StrategyModule as Linear
 except ImportError:
     from ansible.plugins.strategy.linear import StrategyModule as Linear
@@ -42,6 +42,9 @@ else:
 
     # To find what a module imports, Mitogen compiles all of Ansible's shared code, again for each module.
     module_finder.compile = cache(compile)
+
+    # Each task asks this. Python remembers the answer, which it finds by visiting all classes of actions.
+    isinstance(None, mixins.ActionModuleMixin)
 
     _parse_python_path = transport_config.parse_python_path
 
