@@ -62,6 +62,18 @@ PLAY = r"""
         - debug: {msg: "{{ 'missing' in ansible_failed_result.msg }}"}
 """
 OWN_FILTER = "class FilterModule:\n    def filters(self):\n        return {'upper': lambda text: 'own'}\n"
+COPIES = """
+from ansible.parsing.dataloader import DataLoader
+
+def copies(path):
+    loader = DataLoader()
+    one, other = (loader.load_from_file(path)["list"] for _ in range(2))
+    return {"same list": one is other, "same text": one[0] is other[0]}
+
+class FilterModule:
+    def filters(self):
+        return {"copies": copies}
+"""
 TEMPLATES = {"backslash": r'{{ "a\nb" }}', "block": "{% if true %}\nx{% endif %}", "sum": "1 + 1"}
 
 
@@ -97,6 +109,23 @@ def test_tasks_compile_a_text_once_and_render_it_for_each_host(tmp_path: Path) -
         assert [said for said in shared[host][9:] if said in {"A", "own"}] == ["A", "own"]
         assert shared[host][-1] is True
     assert (each, once) == (12, 2)
+
+
+@pytest.mark.parametrize("inventory", ["lab", "example"])
+@pytest.mark.parametrize(("shared", "is_same"), [("0", False), ("1", True)])
+def test_copies_of_a_file_share_only_its_texts(tmp_path: Path, inventory: str, shared: str, is_same: bool) -> None:
+    """From before the playbook is read: Ansible loads the strategy only later."""
+    (tmp_path / "filter_plugins").mkdir()
+    (tmp_path / "filter_plugins/copies.py").write_text(COPIES)
+    (tmp_path / "file.yml").write_text("list: [text]")
+    task = {"debug": {"msg": "{{ (playbook_dir ~ '/file.yml') | copies }}"}}
+    play = {"hosts": "all[0]", "gather_facts": False, "strategy": "linear", "tasks": [task]}
+    (tmp_path / "play.yml").write_text(json.dumps([play]))
+    env = playbooks.environment(ANSIBLE_STDOUT_CALLBACK="ansible.posix.json", FREEHOLD_SHARED_WORK=shared)
+    command = ["ansible-playbook", "-i", f"inventories/{inventory}", str(tmp_path / "play.yml")]
+    done = subprocess.run(command, capture_output=True, text=True, check=True, env=env, cwd=paths.HOME)
+    (said,) = json.loads(done.stdout)["plays"][0]["tasks"][0]["hosts"].values()
+    assert said["msg"] == {"same list": False, "same text": is_same}
 
 
 def test_a_report_that_was_cut_off_is_never_read(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -6,6 +6,8 @@ import sys
 from pathlib import Path
 from typing import Any
 
+from ansible_collections.freehold.platform.plugins.plugin_utils.shared_texts import share_texts
+
 from ansible.plugins.inventory import BaseInventoryPlugin
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
@@ -44,6 +46,7 @@ class InventoryModule(BaseInventoryPlugin):
     def parse(self, inventory: Any, loader: Any, path: str, cache: bool = True) -> None:  # noqa: ANN401
         """Read the added hosts."""
         super().parse(inventory, loader, path, cache)
+        share_texts()
         self._read_config_data(path)
         here = Path(path).resolve().parent
         folder = self.get_option("folder") or f"../../.state/{here.name}"

@@ -11,6 +11,8 @@ import sys
 from pathlib import Path
 from typing import Any
 
+from ansible_collections.freehold.platform.plugins.plugin_utils.shared_texts import share_texts
+
 from ansible.plugins.inventory import BaseInventoryPlugin
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
@@ -60,6 +62,7 @@ class InventoryModule(BaseInventoryPlugin):
     def parse(self, inventory: Any, loader: Any, path: str, cache: bool = True) -> None:  # noqa: ANN401
         """Read the state folder that is set in the file, or that of the lab in FREEHOLD_LAB or of this project."""
         super().parse(inventory, loader, path, cache)
+        share_texts()
         self._read_config_data(path)
         folder = Path(path).resolve().parent
         # For tasks that work on the lab. Ansible may have been started in another folder than the project's.

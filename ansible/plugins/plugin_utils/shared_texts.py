@@ -1,0 +1,22 @@
+"""Let copies of a YAML file share its texts, which cannot change.
+
+Ansible copies the files of a role for each use of that role, and every role uses `topology`. It attaches its origin to
+each text, so Python does not know that it can share them, and rebuilds each one.
+"""
+
+from __future__ import annotations
+
+import os
+
+from ansible.release import __version__
+
+# This and shared_work.py use internals of Ansible. Other versions work without them.
+IS_ON = __version__.startswith("2.19.") and os.environ.get("FREEHOLD_SHARED_WORK") != "0"
+
+
+def share_texts() -> None:
+    """Change how this process copies texts. Inventory plugins call this, because they run before a playbook is read."""
+    if IS_ON:
+        from ansible.module_utils._internal._datatag import _AnsibleTaggedStr  # noqa: PLC0415  (only in this version)
+
+        _AnsibleTaggedStr.__deepcopy__ = lambda text, _copied: text
