@@ -54,6 +54,12 @@
               canary needs at least two hosts, because it compares them. The service is deployed only to
               {{ __deploy_hosts | join(', ') }}. Leave canary out.
 
+    - name: Compute the variables that all roles share
+      ansible.builtin.import_role:
+        name: topology
+        tasks_from: shared
+      run_once: true  # noqa: run-once[task]
+
     - name: Find the digest of the image
       when: __deploy_asked is freehold.platform.to_look_up
       block:

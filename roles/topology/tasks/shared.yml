@@ -1,6 +1,6 @@
 ---
-# Saves time at the start of site.yml: a run uses each of these variables some hundred times, and computing one reads
-# the variables of every host. Without this task, the defaults give the same values.
+# Saves time at the start of a playbook: a run uses each of these variables up to some hundred times, and computing one
+# reads the variables of every host. Without this task, the defaults give the same values.
 # It also records the numbers of new services, before any host uses them.
 - name: Compute the variables that are the same for all hosts
   ansible.builtin.set_fact:
