@@ -31,14 +31,16 @@ LAB_INVENTORY = "lab"
 # other test of the whole system. After the last, it interrupts such a test. The summary names what it left out.
 ROLES_MINUTES, SYSTEM_MINUTES, END_MINUTES = 45, 70, 84
 STARTED, UNTIL, END = "FREEHOLD_TESTS_STARTED", "FREEHOLD_TESTS_UNTIL", "FREEHOLD_TESTS_END"
-# Held while linters run. Tests that measure times wait for it.
+# Held while linters run. Tests under load wait for it.
 LINTING = BUILD / "lint.lock"
 TOO_SLOW = "no time left on this machine"
 TOO_BUSY = "this machine is too slow or too busy"
-# The tier `system` tests these on the whole platform: dashboards, logs, traces, logins, images, replicas and metrics,
-# and stores that lose a host during orders.
+# The tier `system` tests these on the whole platform: the edge, dashboards, logs, traces, logins, images, replicas and
+# metrics, and stores that lose a host during orders.
 SHOWN_BY_SYSTEM = {
+    "autoscaler",
     "grafana",
+    "haproxy",
     "host_proxy",
     "jaeger",
     "keycloak",
@@ -49,11 +51,16 @@ SHOWN_BY_SYSTEM = {
     "prometheus",
     "rabbitmq",
     "registry",
+    "service",
     "swift",
     "syslog_ng",
     "valkey",
     "victorialogs",
 }
+# No installation has these unless its inventory asks for them.
+OPTIONAL = {"edge_bgp", "edge_cache", "edge_dns", "openbao", "waf"}
+# The roles whose scenarios `make test` leaves out, and why.
+LEFT_OUT = dict.fromkeys(SHOWN_BY_SYSTEM, "the tier system shows it at work") | dict.fromkeys(OPTIONAL, "optional")
 
 
 def tracked(*patterns: str) -> list[str]:
@@ -128,12 +135,12 @@ def roles(current: Phase, only: str = "", *, everything: bool = False) -> Result
 
     Molecule runs one scenario for each role, on one lab that all share; three at a time if they use different hosts. If
     one role or everything is asked for, each also shows that a check and a second run change nothing. Otherwise the
-    tier `system` shows this for the whole site, and roles that it shows at work are left out here.
+    tier `system` shows this for the whole site, and optional roles and those that it shows at work are left out.
     """
     everything = everything or bool(only or os.environ.get("FREEHOLD_FULL"))
     names = [Path(path).parts[1] for path in tracked("roles/*/molecule/default/verify.yml")]
     names = [name for name in sorted(names, key=_place_in_site) if name == only or not only]
-    left_out = [] if everything else [name for name in names if name in SHOWN_BY_SYSTEM]
+    left_out = [] if everything else [name for name in names if name in LEFT_OUT]
     names = [name for name in names if name not in left_out]
     if not names:
         if only:
@@ -152,7 +159,7 @@ def roles(current: Phase, only: str = "", *, everything: bool = False) -> Result
         checks = [_scenario(name, env | changes, groups) for name in names]
         result = _run_apart(checks, current, until=until)
         result += _nothing_left(_lab(env))
-        result.skipped += [(f"role {name}", "the tier system shows it at work: make test-full") for name in left_out]
+        result.skipped += [(f"role {name}", f"{LEFT_OUT[name]}: make test-full PART=roles") for name in left_out]
         return result
 
 
