@@ -589,6 +589,7 @@ class Keycloak(Process):
         folder.mkdir()
         super().__init__(folder, "keycloak")
         self._certificates = certificates
+        self._context = certificates.context()
         self.key = SigningKey()
         self.bearer = cache(self._bearer)
 
@@ -613,7 +614,7 @@ class Keycloak(Process):
                 "KC_BOOTSTRAP_ADMIN_USERNAME": "admin",
                 "KC_BOOTSTRAP_ADMIN_PASSWORD": PASSWORD,
                 "JAVA_OPTS_KC_HEAP": "-Xms64m -Xmx384m",
-                "JAVA_OPTS_APPEND": "-XX:TieredStopAtLevel=1",
+                "JAVA_OPTS_APPEND": "-XX:TieredStopAtLevel=1 -XX:-UseG1GC -XX:+UseSerialGC",  # as in the role
             },
         )
 
@@ -681,7 +682,8 @@ class Keycloak(Process):
     def kids(self) -> list[str]:
         """Return the names of the keys that Keycloak serves now, or an empty list if it does not respond."""
         try:
-            answer = httpx.get(self.url + self.jwks_path, timeout=5)
+            # A start asks this many times a second. Without `verify`, httpx reads all public authorities each time.
+            answer = httpx.get(self.url + self.jwks_path, timeout=5, verify=self._context)
         except httpx.TransportError:
             return []
         return [key["kid"] for key in answer.json()["keys"]] if answer.is_success else []
