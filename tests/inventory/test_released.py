@@ -40,3 +40,16 @@ def test_inventories_of_the_first_release_are_accepted(clone: Path, name: str) -
     )
     assert done.returncode == 0, done.stdout + done.stderr
     assert "edge1" in done.stdout.partition("PLAY RECAP")[2]
+
+
+@pytest.mark.parametrize("name", ["example", "lab"])
+def test_an_ansible_without_the_collection_reads_them(clone: Path, name: str) -> None:
+    """Such as that of the system. Outside a playbook, Ansible finds the collection only through `make venv`."""
+    env = {variable: value for variable, value in os.environ.items() if not variable.startswith(("ANSIBLE_", "PYTHON"))}
+    env |= {"ANSIBLE_COLLECTIONS_SCAN_SYS_PATH": "false", "ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED": "true"}
+    command = ["ansible-inventory", "-i", f"inventories/{name}", "--graph"]
+    done = subprocess.run(
+        command, capture_output=True, text=True, check=False, cwd=clone, env={**env, "FREEHOLD_LAB": "inventory-test"}
+    )
+    assert done.returncode == 0, done.stderr
+    assert "edge1" in done.stdout

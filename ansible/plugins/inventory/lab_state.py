@@ -11,14 +11,13 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from ansible_collections.freehold.platform.plugins.plugin_utils.shared_texts import share_texts
-
 from ansible.plugins.inventory import BaseInventoryPlugin
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 from freehold import paths
 from freehold.fleet import Fleet
 from freehold.lab.ssh import control_path
+from freehold.shared_texts import share_texts
 from freehold.state_folders import lab_of
 
 DOCUMENTATION = r"""

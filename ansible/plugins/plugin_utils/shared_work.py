@@ -20,9 +20,11 @@ from types import CodeType
 from typing import Any
 
 from ansible.plugins.loader import filter_loader, test_loader
-from ansible_collections.freehold.platform.plugins.plugin_utils.shared_texts import IS_ON, share_texts
+from ansible.release import __version__
 from jinja2.environment import TemplateExpression
 
+# This uses internals of Ansible. Other versions work without it.
+KNOWN_VERSION = "2.19."
 # The settings of Jinja that change how it compiles a text.
 SYNTAX = (
     *(f"{kind}_{side}_string" for kind in ("block", "variable", "comment") for side in ("start", "end")),
@@ -69,8 +71,7 @@ class SharedWork:
         self._reports = Reports()
         self._code: dict[bytes, CodeType] = {}
         self._main = os.getpid()
-        if IS_ON:
-            share_texts()
+        if __version__.startswith(KNOWN_VERSION) and os.environ.get("FREEHOLD_SHARED_WORK") != "0":
             self._share_templates()
             for kind in LOADERS:
                 self._share_plugins(kind)

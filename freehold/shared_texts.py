@@ -10,13 +10,13 @@ import os
 
 from ansible.release import __version__
 
-# This and shared_work.py use internals of Ansible. Other versions work without them.
-IS_ON = __version__.startswith("2.19.") and os.environ.get("FREEHOLD_SHARED_WORK") != "0"
+# This uses internals of Ansible. Other versions work without it.
+KNOWN_VERSION = "2.19."
 
 
 def share_texts() -> None:
     """Change how this process copies texts. Inventory plugins call this, because they run before a playbook is read."""
-    if IS_ON:
+    if __version__.startswith(KNOWN_VERSION) and os.environ.get("FREEHOLD_SHARED_WORK") != "0":
         from ansible.module_utils._internal._datatag import _AnsibleTaggedStr  # noqa: PLC0415  (only in this version)
 
         _AnsibleTaggedStr.__deepcopy__ = lambda text, _copied: text
