@@ -131,11 +131,11 @@ def server(current: Phase) -> Result:
 
 
 def roles(current: Phase, only: str = "", *, everything: bool = False) -> Result:
-    """Test each role on its own hosts.
+    """Test roles on their own hosts.
 
     Molecule runs one scenario for each role, on one lab that all share; three at a time if they use different hosts. If
-    one role or everything is asked for, each also shows that a check and a second run change nothing. Otherwise the
-    tier `system` shows this for the whole site, and optional roles and those that it shows at work are left out.
+    one role or everything is asked for, each also shows that a check and a second run change nothing. Otherwise this
+    leaves out optional roles, and those that the tier `system` tests on the whole platform.
     """
     everything = everything or bool(only or os.environ.get("FREEHOLD_FULL"))
     names = [Path(path).parts[1] for path in tracked("roles/*/molecule/default/verify.yml")]
