@@ -39,6 +39,8 @@
       sh -e -c '{{ __keycloak_home }}/bin/kc.sh build {{ __keycloak_build | join(' ') }}
       && touch {{ __keycloak_home }}/built'
     creates: "{{ __keycloak_home }}/built"
+  environment:
+    JAVA_OPTS_APPEND: "{{ __keycloak_java_options }}"
 
 # The built files belong to root. After a build with a strict umask, Keycloak's user could not read them.
 - name: Make the libraries readable for Keycloak's user

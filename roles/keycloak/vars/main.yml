@@ -9,6 +9,8 @@ __keycloak_artifact:
 
 __keycloak_packages: [openjdk-21-jre-headless]
 __keycloak_home: "/opt/keycloak-{{ __keycloak_artifact.version }}"
+# With only Java's fast compiler, the build takes half the CPU time.
+__keycloak_java_options: -XX:TieredStopAtLevel=1 -XX:-UseG1GC -XX:+UseSerialGC
 # Options that are fixed when Keycloak is built. Starts are faster, because they need no build.
 __keycloak_build: [--db=postgres, --health-enabled=true, --metrics-enabled=true, --http-relative-path=/auth]
 __keycloak_config_dir: /etc/keycloak
