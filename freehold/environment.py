@@ -64,6 +64,20 @@ def have_venv_module() -> None:
         run([*sudo, "apt-get", "install", "--yes", "--quiet", "--no-install-recommends", "python3-venv"])
 
 
+def pinned(name: str) -> str:
+    """Return a package's line of requirements.txt, with its hashes."""
+    lines = REQUIREMENTS.read_text(encoding="utf-8").replace("\\\n", " ").splitlines()
+    return "".join(line for line in lines if line.startswith(f"{name}=="))
+
+
+def install(requirements: Path) -> None:
+    """Install the packages of a file, if they have its hashes."""
+    # Python compiles modules when they are first imported. To compile all of Ansible's collections here would take
+    # longer than the rest of the installation.
+    options = ("--quiet", "--no-compile", "--require-hashes", "--requirement", str(requirements))
+    run([str(VENV / "bin" / "python"), "-m", "pip", "install", *options])
+
+
 def add_command(folder: Path) -> None:
     """Create the program `freehold` next to the environment's Python."""
     program = folder / "freehold"
@@ -106,22 +120,11 @@ def main() -> None:
     note("environment: creating .venv from requirements.txt")
     have_venv_module()
     run([sys.executable, "-m", "venv", "--clear", str(VENV)])
-    python = str(VENV / "bin" / "python")
-    # Python compiles modules when they are first imported. To compile all of Ansible's collections here would take
-    # longer than the rest of the installation.
-    run(
-        [
-            python,
-            "-m",
-            "pip",
-            "install",
-            "--quiet",
-            "--no-compile",
-            "--require-hashes",
-            "--requirement",
-            str(REQUIREMENTS),
-        ]
-    )
+    # The pinned pip reads the registry's lists in half the time of the one that Debian 12 puts there.
+    first = VENV / "pip.txt"
+    first.write_text(pinned("pip"), encoding="utf-8")
+    install(first)
+    install(REQUIREMENTS)
     add_paths()
     add_command(VENV / "bin")
     shutil.copy(REQUIREMENTS, MADE_FROM)

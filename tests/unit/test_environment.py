@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import importlib.metadata
 import shutil
 from pathlib import Path
 
@@ -26,3 +27,13 @@ def test_an_environment_of_an_earlier_commit_finds_the_collection(
         False,
         True,
     ]
+
+
+@pytest.mark.parametrize("end", ["\n", "\r\n"])
+def test_pip_alone_is_taken_with_its_hashes(end: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    file = tmp_path / "requirements.txt"
+    file.write_bytes(environment.REQUIREMENTS.read_bytes().replace(b"\n", end.encode()))
+    monkeypatch.setattr(environment, "REQUIREMENTS", file)
+    name, *hashes = environment.pinned("pip").split()
+    assert name == f"pip=={importlib.metadata.version('pip')}"
+    assert {one.partition(":")[0] for one in hashes} == {"--hash=sha256"}
