@@ -135,7 +135,7 @@
         client_cert: "{{ topology_pki_dir }}/verify.crt"
         client_key: "{{ topology_pki_dir }}/verify.key"
       register: alertmanager_other
-      failed_when: alertmanager_other.status != -1
+      failed_when: alertmanager_other.status != -1 or 'No such file' in alertmanager_other.msg
 
     - name: Check that other users cannot read the configuration, which may contain secrets
       ansible.builtin.command: runuser -u nobody -- cat /etc/prometheus/alertmanager.yml

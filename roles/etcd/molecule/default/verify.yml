@@ -25,14 +25,18 @@
       register: etcd_stranger
       failed_when: etcd_stranger.status != -1
 
+    - name: Create a certificate that is not one of etcd
+      freehold.platform.certificate:
+        name: verify
+
     - name: Check that a peer with another certificate of the CA is refused
       ansible.builtin.uri:
         url: "https://{{ address }}:2380/members"
         method: GET
-        client_cert: "{{ topology_pki_dir }}/host.crt"
-        client_key: "{{ topology_pki_dir }}/host.key"
+        client_cert: "{{ topology_pki_dir }}/verify.crt"
+        client_key: "{{ topology_pki_dir }}/verify.key"
       register: etcd_false_peer
-      failed_when: etcd_false_peer.status != -1
+      failed_when: etcd_false_peer.status != -1 or 'No such file' in etcd_false_peer.msg
 
     - name: Check that every member is healthy
       ansible.builtin.uri:

@@ -125,7 +125,7 @@
         client_cert: "{{ topology_pki_dir }}/verify.crt"
         client_key: "{{ topology_pki_dir }}/verify.key"
       register: node_exporter_other
-      failed_when: node_exporter_other.status != -1
+      failed_when: node_exporter_other.status != -1 or 'No such file' in node_exporter_other.msg
 
     - name: Check that clients without a certificate are refused
       ansible.builtin.uri:

@@ -74,4 +74,4 @@
         client_cert: "{{ topology_pki_dir }}/verify.crt"
         client_key: "{{ topology_pki_dir }}/verify.key"
       register: prometheus_other
-      failed_when: prometheus_other.status != -1
+      failed_when: prometheus_other.status != -1 or 'No such file' in prometheus_other.msg
