@@ -83,7 +83,7 @@ PARTS: dict[str, Part] = {
     ),
     "watching": Part("alerts, logs, traces and every dashboard panel", _in_lab("watching", "tests/system")),
     "services": Part(
-        "a service of your own, images that fail, identity providers that fail",
+        "a service of your own, a rollback, images that fail, identity providers that fail",
         _in_lab("services", "tests/system", "tests/operations"),
     ),
     "needs": Part(
@@ -128,7 +128,9 @@ PARTS: dict[str, Part] = {
     "backups": Part(
         "restores to a point in time, and places that fail", _in_lab("backups", "tests/system", layout="three")
     ),
-    "drills": Part("deploys and restarts during requests", _in_lab("drills", "tests/drills", layout="three")),
+    "drills": Part(
+        "a switchover, deploys and restarts during requests", _in_lab("drills", "tests/drills", layout="three")
+    ),
     "drills-hosts": Part(
         "hosts that are updated or replaced during requests", _in_lab("drills-hosts", "tests/drills", layout="three")
     ),

@@ -36,16 +36,20 @@ LINTING = BUILD / "lint.lock"
 TOO_SLOW = "no time left on this machine"
 TOO_BUSY = "this machine is too slow or too busy"
 # The tier `system` tests these on the whole platform: the edge, dashboards, logs, traces, logins, images, replicas and
-# metrics, and stores that lose a host during orders.
+# metrics, a restored backup, and stores and a virtual IP that lose a host during orders.
 SHOWN_BY_SYSTEM = {
     "autoscaler",
+    "backup",
+    "etcd",
     "grafana",
     "haproxy",
     "host_proxy",
     "jaeger",
+    "keepalived",
     "keycloak",
     "node_exporter",
     "oauth2_proxy",
+    "patroni",
     "pgbouncer",
     "podman",
     "prometheus",
@@ -58,7 +62,7 @@ SHOWN_BY_SYSTEM = {
     "victorialogs",
 }
 # No installation has these unless its inventory asks for them.
-OPTIONAL = {"edge_bgp", "edge_cache", "edge_dns", "openbao", "waf"}
+OPTIONAL = {"edge_bgp", "edge_cache", "edge_dns", "loki", "openbao", "waf"}
 # The roles whose scenarios `make test` leaves out, and why.
 LEFT_OUT = dict.fromkeys(SHOWN_BY_SYSTEM, "the tier system shows it at work") | dict.fromkeys(OPTIONAL, "optional")
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator
@@ -24,8 +23,6 @@ CARRIED_P99_MS = 100
 # The full rate must leave this much idle. A lab's hosts share their cores, and one that starts takes 0.6 of them.
 SPARE_PROCESSORS = 0.8
 P99_MS, LONG_SECONDS = 250, 120
-# `make test` runs on any machine, so it only looks for failed requests, at a rate that may leave nothing idle.
-IS_TIMED = bool(os.environ.get("FREEHOLD_FULL") or os.environ.get("FREEHOLD_PART"))
 
 Drill = Callable[..., AbstractContextManager[None]]
 
@@ -37,7 +34,7 @@ def carries(site: Site, rate: float) -> bool:
         time.sleep(2)
         idle = speed.idle_processors(CALM_SECONDS)
     print(f"trial at {rate:g} a second: {idle:.2f} processors idle, 99 in 100 took {trial.quantile_ms(0.99):.0f} ms")
-    if IS_TIMED and rate == RATE and idle < SPARE_PROCESSORS:
+    if rate == RATE and idle < SPARE_PROCESSORS:
         return False
     return not trial.failed and trial.quantile_ms(0.99) < CARRIED_P99_MS
 
@@ -58,15 +55,14 @@ def slow_at(load: Load) -> dict[str, int]:
 
 
 @pytest.fixture
-def drill(site: Site, request: pytest.FixtureRequest) -> Drill:
+def drill(site: Site) -> Drill:
     """Return what sends requests while a block works. None may fail, and the platform must be whole afterwards."""
-    most = RATE if IS_TIMED else min(RATE, request.getfixturevalue("mixed_rate"))
 
     @contextmanager
     def under_load(name: str, *, only_orders: bool = False) -> Iterator[None]:
         health.wait_until_whole(site)
         ledger.stock_up(site, SKUS)
-        rate = carried(site, most) * (ORDERS_SHARE if only_orders else 1)
+        rate = carried(site, RATE) * (ORDERS_SHARE if only_orders else 1)
         load = Load(site, SKUS, rate=rate, name=f"drill-{name}", mixed=not only_orders)
         with load.running():
             time.sleep(CALM_SECONDS)
@@ -96,7 +92,7 @@ def drill(site: Site, request: pytest.FixtureRequest) -> Drill:
         assert not load.failed, load.complaint()
         assert faults == []
         # A short drill with only orders has too few requests for a 99th percentile.
-        if IS_TIMED and (seconds > LONG_SECONDS or not only_orders):
+        if seconds > LONG_SECONDS or not only_orders:
             assert load.quantile_ms(0.99) < P99_MS
 
     return under_load

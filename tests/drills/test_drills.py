@@ -61,6 +61,7 @@ def hand_over(site: Site, host: str) -> None:
     health.wait_until_whole(site)
 
 
+@pytest.mark.slow("a minute", "drills")
 def test_switchover(site: Site, drill: Drill) -> None:
     """Another host becomes the PostgreSQL primary."""
     primary = site.primary()

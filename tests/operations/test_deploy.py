@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import json
 import math
+import re
 import time
+import uuid
 from pathlib import Path
 
 import pytest
@@ -57,16 +59,25 @@ def running(site: Site) -> dict[str, object]:
     return dict(site.ask_all(site.groups["app"], "sudo podman ps --format '{{.Image}}'"))
 
 
-def test_a_deploy_fails_nothing(site: Site, rate: float, tmp_path: Path) -> None:
+@pytest.mark.parametrize(
+    "goes_back",
+    [
+        pytest.param(False, id="forward"),
+        pytest.param(True, id="forward and back", marks=pytest.mark.slow("four minutes", "services")),
+    ],
+)
+def test_a_deploy_fails_nothing(site: Site, rate: float, tmp_path: Path, goes_back: bool) -> None:
     """Every order gets a 202 and is processed once, during the canary phase, the rollout and the rollback.
 
-    Dashboards show both deploys, and `make history` lists them and the rollback.
+    Dashboards show each deploy, and `make history` names the command for a rollback. Without a rollback, the lab keeps
+    the new image, which has the same files as the old one.
     """
     ledger.stock_up(site, SKUS)
     first = json.loads((site.lab.state / "images.json").read_text(encoding="utf-8"))["orders"]
     archive = site.lab.state / "artifacts" / "orders.tar"
     other = tmp_path / "orders.tar"
-    second = f"orders@{images.variant(archive, other, tmp_path.name)}"
+    second = f"orders@{images.variant(archive, other, uuid.uuid4().hex)}"
+    before = running(site)
     load = Load(site, SKUS, rate=rate, name="deploy")
 
     deployed: list[float] = []
@@ -80,20 +91,23 @@ def test_a_deploy_fails_nothing(site: Site, rate: float, tmp_path: Path) -> None
         # Statements that were prepared before a migration would fail on these.
         older = f"SELECT pid FROM pg_stat_activity WHERE usename = 'orders' AND backend_start < '{began}'"  # noqa: S608
         assert site.ask(primary, psql, older).split() == []
-        deploy(first, archive)
+        if goes_back:
+            deploy(first, archive)
 
     load.during(events)
-    assert not load.failed, f"{load.complaint()}; the way back began at {deployed[0] - load.attempts[0].intended:.0f} s"
+    assert not load.failed, f"{load.complaint()}; the rollout ended at {deployed[0] - load.attempts[0].intended:.0f} s"
     assert ledger.check(site, load.accepted).faults == []
     found = ledger.outcome(site, load.name)
     assert found.settled == load.accepted
     assert not found.refused
     mark = panels.marks(panels.load()["overview"], panels.LOGS)["Deploys"]
     marked = [(line.labels["services"], line.labels["image"]) for line in logs.lines(site, mark)]
-    assert marked[-2:] == [(SERVICES, second), (SERVICES, first)]
+    order = [second, first] if goes_back else [second]
+    assert marked[-len(order) :] == [(SERVICES, image) for image in order]
     told = freehold("history", "orders-api")
-    assert f"orders-api runs {first}\n" in told
-    assert f" deploy orders-api {second}\n" in told
+    assert f"orders-api runs {order[-1]}\n" in told
+    (previous,) = re.findall(r" deploy orders-api orders@sha256:(\w{64})\n", told)
+    assert previous in (second if goes_back else str(before))
 
 
 @pytest.mark.slow("three minutes", "services")

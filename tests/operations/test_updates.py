@@ -47,6 +47,7 @@ def updated(site: Site) -> Updated:
     return lambda name: {host for host, now in versions().items() if now[name] != before[host][name]}
 
 
+@SLOW
 def test_a_check_shows_what_waits_and_installs_nothing(site: Site) -> None:
     """`status` and the metrics show it too."""
     host = site.groups["edge"][0]

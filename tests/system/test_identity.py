@@ -125,6 +125,7 @@ def test_keycloak_deletes_old_events_of_users_and_of_administrators(site: Site) 
     assert (realm["eventsExpiration"], int(realm["attributes"]["adminEventsExpiration"])) == (month, month)
 
 
+@pytest.mark.slow("a minute", "services")
 def test_without_the_identity_provider_those_with_a_token_notice_nothing(
     site: Site, client: httpx.Client, request: pytest.FixtureRequest
 ) -> None:
