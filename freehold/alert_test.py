@@ -7,6 +7,7 @@ import re
 import smtplib
 import ssl
 import urllib.request
+from base64 import b64encode
 from dataclasses import dataclass
 from email.message import EmailMessage
 from typing import Any
@@ -15,6 +16,8 @@ from urllib.parse import urlsplit
 from freehold.errors import UserError, WrongValueError
 
 SECONDS = 15
+PORTS = range(1, 2**16)
+LOGGED_IN = 235
 SEVERITIES = ["critical", "warning"]
 TEXT = "This is a test. Alerts of {} will arrive here."
 # Incoming webhooks of Slack and of Mattermost.
@@ -29,6 +32,15 @@ class Mail:
     sender: str
     user: str = ""
     password: str = ""
+
+    def __post_init__(self) -> None:
+        """Refuse a server that Alertmanager could not use."""
+        found = re.fullmatch(r"[\w.-]+:([0-9]{1,5})", self.server)
+        if not found or int(found[1]) not in PORTS:
+            wanted = "a name with a port, such as mail.example.com:587"
+            raise WrongValueError("mail_server", f"must be {wanted} (it is {self.server})")
+        if int(found[1]) == smtplib.SMTP_SSL_PORT:
+            raise WrongValueError("mail_server", f"must have a port with STARTTLS, such as 587 (it is {self.server})")
 
     @property
     def variables(self) -> dict[str, str]:
@@ -88,8 +100,19 @@ def _mail(mail: Mail, to: str, text: str) -> None:
     message["From"], message["To"], message["Subject"] = mail.sender, to, text
     message.set_content(text)
     host, _, port = mail.server.partition(":")
-    with smtplib.SMTP(host, int(port or smtplib.SMTP_PORT), timeout=SECONDS) as server:
+    with smtplib.SMTP(host, int(port), timeout=SECONDS) as server:
         server.starttls(context=ssl.create_default_context())
         if mail.user:
-            server.login(mail.user, mail.password)
+            _log_in(server, mail.user, mail.password)
         server.send_message(message)
+
+
+def _log_in(server: smtplib.SMTP, user: str, password: str) -> None:
+    """Log in, also with letters that smtplib cannot send. Alertmanager sends them in UTF-8."""
+    if f"{user}{password}".isascii():
+        server.login(user, password)
+        return
+    server.ehlo()
+    code, answer = server.docmd("AUTH PLAIN", b64encode(f"\0{user}\0{password}".encode()).decode())
+    if code != LOGGED_IN:
+        raise smtplib.SMTPAuthenticationError(code, answer)

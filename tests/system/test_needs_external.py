@@ -3,51 +3,26 @@
 from __future__ import annotations
 
 import json
-import socket
-import ssl
 from collections.abc import Iterator
 
 import pytest
-from aiosmtpd.controller import Controller
-from aiosmtpd.smtp import AuthResult, Envelope
 
-from tests.support import buckets
+from tests.support import buckets, mail_relay
 from tests.support.certificates import certify
+from tests.support.mail_relay import PASSWORD, USER, Mails
 from tests.support.needs import converge, inside, variables_file
 from tests.support.site import HostError, Site
 
 pytestmark = pytest.mark.slow("three minutes", "needs")
 
 NAME, OTHER = "outside", "orders-api"
-USER, PASSWORD = "shop@example.com", "p@ss: /#%é $HOME\"'"
-
-
-class Mails(list[Envelope]):
-    """The mails that the relay has accepted."""
-
-    async def handle_DATA(self, _server: object, _session: object, envelope: Envelope) -> str:  # noqa: N802
-        self.append(envelope)
-        return "250 OK"
 
 
 @pytest.fixture(scope="module")
 def mails(site: Site, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Mails]:
     """Run a relay on this machine, and add the service. The lab's own servers, by their addresses, play RDS and S3."""
-    address, found = f"{site.lab.prefix}.1", Mails()
+    address = f"{site.lab.prefix}.1"
     pem = certify(tmp_path_factory.mktemp("relay"), "relay", address)
-    context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
-    context.load_cert_chain(pem)
-    with socket.create_server((address, 0)) as free:
-        port = free.getsockname()[1]
-    relay = Controller(
-        found,
-        address,
-        port,
-        tls_context=context,
-        require_starttls=True,
-        auth_required=True,
-        authenticator=lambda *asked: AuthResult(success=tuple(asked[-1]) == (USER.encode(), PASSWORD.encode())),
-    )
     keys = buckets.access(buckets.PUBLIC)
     service = {
         "name": NAME,
@@ -68,17 +43,17 @@ def mails(site: Site, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Mail
             "access_key": keys["AWS_ACCESS_KEY_ID"],
             "secret_key": keys["AWS_SECRET_ACCESS_KEY"],
         },
-        "mail": {"host": address, "port": port, "sender": USER, "user": USER, "password": PASSWORD, "ca": certificate},
     }
-    added = {"services": "{{ topology_order_services + [outside] }}", "outside": service, "external": external}
-    variables_file(site).write_text(json.dumps(added), encoding="utf-8")
-    relay.start()
-    try:
-        converge()
-        yield found
-    finally:
-        relay.stop()
-        variables_file(site).unlink()
+    with mail_relay.running(address, pem) as found:
+        relay = {"host": address, "port": found.port, "ca": certificate}
+        external["mail"] = relay | {"sender": USER, "user": USER, "password": PASSWORD}
+        added = {"services": "{{ topology_order_services + [outside] }}", "outside": service, "external": external}
+        variables_file(site).write_text(json.dumps(added), encoding="utf-8")
+        try:
+            converge()
+            yield found
+        finally:
+            variables_file(site).unlink()
 
 
 def test_a_mail_reaches_the_relay_and_no_other_service_does(site: Site, mails: Mails) -> None:

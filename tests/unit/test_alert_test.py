@@ -2,10 +2,17 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
 
-from freehold.alert_test import receiver
-from freehold.errors import WrongValueError
+from freehold.alert_test import Mail, receiver, send
+from freehold.errors import UserError, WrongValueError
+from tests.support import mail_relay
+from tests.support.certificates import certify
+from tests.support.mail_relay import PASSWORD, USER
+
+TEAM = "ops@example.com"
 
 
 @pytest.mark.parametrize(
@@ -26,3 +33,48 @@ def test_what_is_no_address_is_refused() -> None:
     """With what would be right."""
     with pytest.raises(WrongValueError, match=r"^must be an email address, .* \(it is pager\)$"):
         receiver("pager")
+
+
+@pytest.fixture
+def trusted(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    file = certify(tmp_path, "relay")
+    monkeypatch.setenv("SSL_CERT_FILE", str(file))
+    return file
+
+
+def mail(port: int, password: str) -> None:
+    send(receiver(TEAM), Mail(f"127.0.0.1:{port}", USER, USER, password), "shop.example.com")
+
+
+@pytest.mark.parametrize("password", ["plain", PASSWORD])
+def test_a_mail_arrives(trusted: Path, password: str) -> None:
+    with mail_relay.running("127.0.0.1", trusted, password) as mails:
+        mail(mails.port, password)
+    (got,) = mails
+    assert (got.mail_from, got.rcpt_tos) == (USER, [TEAM])
+    assert b"Alerts of shop.example.com will arrive here" in (got.original_content or b"")
+
+
+@pytest.mark.parametrize("password", ["wrong", "wröng"])
+def test_a_wrong_password_is_reported(trusted: Path, password: str) -> None:
+    with mail_relay.running("127.0.0.1", trusted) as mails, pytest.raises(UserError, match="credentials invalid"):
+        mail(mails.port, password)
+
+
+@pytest.mark.usefixtures("trusted")
+def test_a_server_with_an_unknown_certificate_gets_nothing(tmp_path: Path) -> None:
+    other = certify(tmp_path, "other")
+    with mail_relay.running("127.0.0.1", other) as mails, pytest.raises(UserError, match="certificate verify failed"):
+        mail(mails.port, PASSWORD)
+
+
+@pytest.mark.parametrize("server", ["mail.example.com", "mail.example.com:smtp", "smtp://a:587", ":587", "a:70000"])
+def test_a_server_needs_a_port(server: str) -> None:
+    """Alertmanager needs one, so the new inventory would be refused."""
+    with pytest.raises(WrongValueError, match="must be a name with a port"):
+        Mail(server, USER)
+
+
+def test_the_port_without_starttls_is_refused() -> None:
+    with pytest.raises(WrongValueError, match="STARTTLS, such as 587"):
+        Mail("mail.example.com:465", USER)
