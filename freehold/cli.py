@@ -106,7 +106,7 @@ def freehold() -> None:
         Option(["--alerts"], example="ops@example.com", help="Who gets alerts: an email address, a webhook, or none."),
         Option(["--mail-server"], default="", example="mail.example.com:587", help="Mail server for alerts."),
         Option(["--mail-user"], default="", example="freehold", help="User of the mail server."),
-        Option(["--empty"], is_flag=True, help="Leave the sample shop out of this inventory."),
+        Option(["--empty"], is_flag=True, help="Leave out the sample shop, Valkey and RabbitMQ."),
     ],
 )
 def _init(name: Path | None, *, empty: bool, **given: str | None) -> None:

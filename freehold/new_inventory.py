@@ -31,6 +31,9 @@ MORE = ("replica", "shard", "broker")
 HOST, DATA, HEAD = re.compile(r"(?m)(^ +node\d: .*\n)+"), "data: {children: {node: {}}}", re.compile(r"(?m)^#.*\n")
 VOLUMES = "volumes: {hosts: {node3: {}}}"
 OPS = "ops: {hosts: {node1: {}, node2: {}}}"
+# Only services use these.
+STORES = re.compile(r"(?m)^( +)(valkey: .*\n) +(rabbitmq: .*\n)")
+WITHOUT_STORES = r"\1# These two do not run. When a service needs one, remove the `#` in its line.\n\1# \2\1# \3"
 HOSTS_HEAD = """\
 # The servers, with what the platform may use of each. docs/how-to/existing-servers.md explains how to add more. Servers
 # that can fail together must be in the same zone.
@@ -91,6 +94,8 @@ def hosts(wishes: Wishes, network: Network, reports: list[dict[str, Any]]) -> st
         lines.append(f"        node{number + 1}: {_in_a_line(server)}\n")
     text = HOST.sub("".join(lines), _example("hosts.yml"), count=1)
     text = HEAD.sub("", text[: text.index("all:")]) + HOSTS_HEAD + text[text.index("all:") :]
+    if not wishes.sample_shop:
+        text = STORES.sub(WITHOUT_STORES, text)
     first: dict[str, Any] = {"hosts": {f"node{number + 1}": {} for number in range(DATA_HOSTS)}}
     if len(lines) < DATA_HOSTS:
         return text.replace(OPS, "ops: {children: {node: {}}}").replace(VOLUMES, VOLUMES.replace("node3", "node1"))

@@ -13,6 +13,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+import yaml
 
 from tests.support.site import ROOT, Site
 
@@ -77,7 +78,7 @@ def test_the_inventory_is_complete(site: Site, tmp_path: Path, webhook: tuple[st
     assert accepted.returncode == 0, accepted.stdout + accepted.stderr
 
 
-def test_an_empty_inventory_has_no_secret_of_the_shop(site: Site, tmp_path: Path) -> None:
+def test_an_empty_inventory_has_no_secret_of_the_shop_and_no_unused_store(site: Site, tmp_path: Path) -> None:
     hosts, project = site.groups["data"], tmp_path / "mine"
     environment = {
         "ANSIBLE_SSH_COMMON_ARGS": shlex.join(site.log_ins[hosts[0]][1:-1]),
@@ -89,5 +90,7 @@ def test_an_empty_inventory_has_no_secret_of_the_shop(site: Site, tmp_path: Path
     view = ["ansible-vault", "view", str(project / "inventories/production/group_vars/all/vault.yml")]
     vault = subprocess.run(view, env=os.environ | environment, input="", capture_output=True, text=True, check=True)
     assert ("needs_secret:" in vault.stdout, "orders_" in vault.stdout) == (True, False)
+    groups = yaml.safe_load((project / "inventories/production/hosts.yml").read_text())["all"]["children"]
+    assert {"postgres", "valkey", "rabbitmq"} & set(groups) == {"postgres"}
     checked = freehold(project, environment, "validate", "--inventory=production")
     assert checked.returncode == 0, checked.stdout + checked.stderr
