@@ -7,11 +7,12 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.support import buckets, mail_relay
+from tests.support import buckets
 from tests.support.certificates import certify
-from tests.support.mail_relay import PASSWORD, USER, Mails
 from tests.support.needs import converge, inside, variables_file
 from tests.support.site import HostError, Site
+from tests.system import mail_relay
+from tests.system.mail_relay import PASSWORD, USER, Mails
 
 pytestmark = pytest.mark.slow("three minutes", "needs")
 

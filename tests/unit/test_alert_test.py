@@ -8,9 +8,9 @@ import pytest
 
 from freehold.alert_test import Mail, receiver, send
 from freehold.errors import UserError, WrongValueError
-from tests.support import mail_relay
 from tests.support.certificates import certify
-from tests.support.mail_relay import PASSWORD, USER
+from tests.system import mail_relay
+from tests.system.mail_relay import PASSWORD, USER
 
 TEAM = "ops@example.com"
 
