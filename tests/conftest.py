@@ -77,19 +77,13 @@ def rate(site: sites.Site) -> float:
     return _borne(site, ORDERS, ORDERS_SHARE)
 
 
-@pytest.fixture
-def least_rate(site: sites.Site) -> float:
-    """Return the fewest orders per second that show something, if the machine carries them."""
-    return _borne(site, (LEAST_RATE,), ORDERS_SHARE)
-
-
 @pytest.fixture(scope="session")
 def mixed_rate(site: sites.Site) -> float:
     """Return the mixed requests per second to send while hosts are added or removed: 200, or fewer if it is slow."""
     return _borne(site, REQUESTS, REQUESTS_SHARE, mixed=True)
 
 
-def _borne(site: sites.Site, probes: tuple[float, ...], share: float, *, mixed: bool = False) -> float:
+def _borne(site: sites.Site, probes: tuple[float, float], share: float, *, mixed: bool = False) -> float:
     """Return the requests per second that take this share of the CPU time that the lab at rest leaves idle.
 
     Skips the test if there are too few. When all CPU time is used, requests fail for that reason alone, and the test
@@ -100,14 +94,17 @@ def _borne(site: sites.Site, probes: tuple[float, ...], share: float, *, mixed: 
     with locked(testing.LINTING):  # linters would take all idle CPU time
         time.sleep(5)
     rest = speed.idle_processors(PROBE_SECONDS)
-    taken = {}
+    taken = []
+    fewer, most = probes
     for probe in probes:
         with Load(site, skus, rate=probe, most_seconds=60, name=f"probe-{probe:g}", mixed=mixed).running():
             time.sleep(5)
-            taken[probe] = rest - speed.idle_processors(PROBE_SECONDS)
-    borne = speed.bearable_rate(rest, share, taken)
-    found = " and ".join(f"{probe:g} requests a second take {used:.2f}" for probe, used in taken.items())
-    print(f"of {rest:.2f} processors idle at rest {found}: {borne:.0f} are borne")
+            taken.append(rest - speed.idle_processors(PROBE_SECONDS))
+    borne = speed.bearable_rate(rest, share, dict(zip(probes, taken, strict=True)))
+    print(
+        f"of {rest:.2f} processors idle at rest {fewer:g} requests a second take {taken[0]:.2f} "
+        f"and {most:g} {taken[1]:.2f}: {borne:.0f} are borne"
+    )
     if borne < LEAST_RATE:
         pytest.skip(f"{testing.TOO_BUSY}: it takes {borne:.0f} requests a second, and {LEAST_RATE:.0f} are needed")
-    return float(round(min(borne, max(probes))))
+    return float(round(min(borne, most)))

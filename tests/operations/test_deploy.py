@@ -66,14 +66,12 @@ def running(site: Site) -> dict[str, object]:
         pytest.param(True, id="forward and back", marks=pytest.mark.slow("four minutes", "services")),
     ],
 )
-def test_a_deploy_fails_nothing(site: Site, request: pytest.FixtureRequest, tmp_path: Path, goes_back: bool) -> None:
+def test_a_deploy_fails_nothing(site: Site, rate: float, tmp_path: Path, goes_back: bool) -> None:
     """Every order gets a 202 and is processed once, during the canary phase, the rollout and the rollback.
 
     Dashboards show each deploy, and `make history` names the command for a rollback. Without a rollback, the lab keeps
     the new image, which has the same files as the old one.
     """
-    # More orders leave Ansible less CPU time, and `make test` would wait for it.
-    rate = request.getfixturevalue("rate" if goes_back else "least_rate")
     ledger.stock_up(site, SKUS)
     first = json.loads((site.lab.state / "images.json").read_text(encoding="utf-8"))["orders"]
     archive = site.lab.state / "artifacts" / "orders.tar"

@@ -25,12 +25,12 @@ def added_seconds(calm: Sequence[float], faulty: Sequence[float]) -> float:
 def bearable_rate(idle: float, share: float, taken: Mapping[float, float]) -> float:
     """Return how many requests a second take a share of the processors that are idle without requests.
 
-    `taken` has the processors that one or two rates took. The first requests cost more than further ones, because each
-    of them wakes three hosts.
+    `taken` has the processors that two rates took. The first requests cost more than further ones, because each of them
+    wakes three hosts.
     """
     if idle < LEAST_IDLE:
         return 0
-    (fewer, first), (most, second) = min(taken.items()), max(taken.items())
+    (fewer, first), (most, second) = sorted(taken.items())
     room = share * idle
     # A rate that left nothing idle may need much more than it got, so it says nothing about further requests.
     if room < first or idle - second < LEAST_IDLE / 2:

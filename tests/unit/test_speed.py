@@ -32,8 +32,6 @@ def test_a_busy_machine_is_no_fault_and_a_fault_is_seen_on_it(machine: str) -> N
         pytest.param(0.7, {20: 0.3, 50: 0.6}, 32, id="some between both"),
         pytest.param(1.41, {50: 0.75, 200: 1.41}, 56.4, id="by the lower one alone, if the higher one was too much"),
         pytest.param(0.25, {20: 0.25, 50: 0.25}, 12, id="less than the lower one, which takes all that is idle"),
-        pytest.param(1.0, {20: 0.3}, 20, id="the only rate"),
-        pytest.param(1.0, {20: 0.8}, 15, id="less than the only rate"),
         pytest.param(0.0, {20: 0.0, 50: 0.0}, 0, id="none, since other programs keep the machine busy"),
     ],
 )
