@@ -70,7 +70,7 @@ __base_rules:
     msg: >-
       groups without a host: {{ __base_missing_groups | join(', ') }}. Each needs at least one in
       inventories/NAME/hosts.yml. Groups can share hosts. valkey and rabbitmq are needed only if the `egress` or `needs`
-      of a service names them. `freehold init --empty` writes their lines with a `#`.
+      of a service names them. If their lines in that file start with `#`, remove the `#`.
   - that: groups['replica'] | default([]) | difference(groups['postgres'] | default([])) | length == 0
     msg: >-
       groups: {{ groups['replica'] | default([]) | difference(groups['postgres'] | default([])) | sort | join(', ') }}
