@@ -63,7 +63,7 @@ def running(site: Site) -> dict[str, object]:
     "goes_back",
     [
         pytest.param(False, id="forward"),
-        pytest.param(True, id="forward and back", marks=pytest.mark.slow("four minutes", "services")),
+        pytest.param(True, id="forward and back", marks=pytest.mark.slow("minutes", "services")),
     ],
 )
 def test_a_deploy_fails_nothing(site: Site, rate: float, tmp_path: Path, goes_back: bool) -> None:
