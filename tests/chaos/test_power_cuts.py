@@ -284,5 +284,9 @@ def test_one_of_three_hosts_that_run_everything(site: Site, rate: float) -> None
     assert run.facts["vip_gap_s"] <= VIP_SECONDS + slowest
     assert run.facts["writable_s"] <= WRITABLE_SECONDS + slowest
     assert run.facts["postgres_gap_s"] <= POSTGRES_SECONDS
+    # Otherwise a slow start uses up the timer's frequent runs, and a queue can stay with another host for a minute.
+    since = "systemctl show -P ActiveEnterTimestampMonotonic rabbitmq-server freehold-rabbitmq-spread.timer"
+    broker, timer = map(int, site.ask(host, since).split())
+    assert broker <= timer
     late = [attempt for attempt in run.load.failed if attempt.ended < gone or attempt.intended > back]
     assert not late, first_failures(late, run.cut)

@@ -171,7 +171,7 @@ class Node:
             self._until(lambda: bool(self._api(self._parameters["name"]).call("GET", "auth")), "does not answer")
             if os.path.exists(JOINS):
                 self._until(self._in_streams, "joined its cluster, but did not become a member of every stream")
-                # A timer also starts this service, but up to 15 seconds later.
+                # A timer also starts this service, but that can take a minute.
                 self._module.run_command(["systemctl", "start", f"{SPREAD}.service"])
                 self._until(self._everywhere, "joined its cluster, but did not become a member of every queue")
                 os.unlink(JOINS)
