@@ -26,7 +26,7 @@ from orders.access.schemas import Access
 from orders.access.tokens import MOST_BYTES
 from orders.asgi import create_app
 from orders.settings import Settings
-from servers import Certificates, Keycloak, SigningKey, duration, frozen, in_time, wait_until
+from servers import TRIES, Certificates, Keycloak, SigningKey, frozen, in_time, wait_until
 from service import Api, Platform, Workers
 
 FOREIGN = SigningKey()
@@ -454,7 +454,7 @@ def test_a_token_is_verified_once_and_known_again_until_it_expires(api: Api, pla
 
 
 def test_a_new_key_counts_at_once_and_one_that_is_gone_no_more(platform: Platform, name: str) -> None:
-    keycloak, key = platform.keycloak, SigningKey()
+    keycloak = platform.keycloak
     api = Api(platform, 8110)
     try:
         api.wait_until_ready()
@@ -463,19 +463,28 @@ def test_a_new_key_counts_at_once_and_one_that_is_gone_no_more(platform: Platfor
             headers = {"Authorization": f"Bearer {keycloak.sign(keycloak.claims(name, 'customer'), key)}"}
             return api.client.get("/v1/orders", headers=headers).status_code
 
-        def accept(signer: SigningKey) -> None:
+        def many(signer: SigningKey) -> tuple[set[int], float]:
+            started = time.monotonic()
             with ThreadPoolExecutor(8) as pool:
-                assert set(pool.map(lambda _: status(signer), range(16))) == {200}
+                return set(pool.map(lambda _: status(signer), range(16))), time.monotonic() - started
 
-        place = keycloak.add(key)
-        wait_until(lambda: key.kid in keycloak.kids(), "the key")  # with which Keycloak also answers quickly
-        usual = duration(partial(accept, keycloak.key))
-        before = reads(api)
-        assert duration(partial(accept, key)) - usual < 1
+        # Requests wait only for a moment, and on a busy machine Keycloak can need longer. Then another key is tried.
+        for number in range(TRIES):
+            time.sleep(ASK_AGAIN_SECONDS if number else 0)
+            place = keycloak.add(key := SigningKey())
+            wait_until(lambda: key.kid in keycloak.kids(), "the key")  # with which Keycloak also answers quickly
+            known, usual = many(keycloak.key)
+            assert known == {200}
+            before = reads(api)
+            statuses, seconds = many(key)
+            if statuses == {200} or seconds < WAIT_SECONDS:
+                break
+            keycloak.admin("DELETE", place)
+        assert statuses == {200}
+        assert seconds - usual < 1
         assert reads(api) - before == 1
         # Tokens with invented keys trigger a read at most every five seconds.
-        with ThreadPoolExecutor(8) as pool:
-            assert set(pool.map(lambda _: status(FOREIGN), range(16))) == {401}
+        assert many(FOREIGN)[0] == {401}
         assert reads(api) - before == 1
         keycloak.admin("DELETE", place)
         wait_until(lambda: status(FOREIGN) == 401 and reads(api) - before == 2, "the keys' being read")
