@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from freehold import testing
+from freehold.locks import locked
 from tests.load import bench, customers, references, vegeta
 from tests.load.meter import Meter
 from tests.load.vegeta import Request, Server
@@ -21,7 +22,7 @@ from tests.support.site import Site
 MAX_EMPTY_HANDLERS = 40
 # A machine can lose half of its speed between two measurements, so one try within the limit is enough.
 TRIES = 3
-MAX_RATE, CUSTOMERS, SECONDS, EMPTY_SECONDS = 100, 200, 20, 4
+CUSTOMERS, SECONDS, EMPTY_SECONDS = 200, 20, 4
 
 
 @pytest.fixture
@@ -48,12 +49,11 @@ def empty_ms() -> Iterator[Callable[[int], float]]:
 
 
 def test_a_request_costs_no_more_than_it_used_to(
-    site: Site, mixed_rate: float, empty_ms: Callable[[int], float]
+    site: Site, request: pytest.FixtureRequest, empty_ms: Callable[[int], float]
 ) -> None:
-    if mixed_rate < bench.LOW_RATE:
-        pytest.skip(f"{testing.TOO_BUSY}: it takes {mixed_rate:.0f} requests a second, and {bench.LOW_RATE} are needed")
-    rate, ratios = min(int(mixed_rate), MAX_RATE), []
-    with customers.signer(site) as signer:
+    """The cost depends on the rate, so the rate is the same on every machine."""
+    rate, ratios = bench.LOW_RATE, []
+    with locked(testing.LINTING), customers.signer(site) as signer:
         shop = bench.Shop(site, [signer.token() for _ in range(CUSTOMERS)], SECONDS)
         for _ in range(TRIES):
             before, found, after = empty_ms(rate), shop.load(rate, SECONDS), empty_ms(rate)
@@ -62,6 +62,9 @@ def test_a_request_costs_no_more_than_it_used_to(
             if "cpu_ms" in found and ratios[-1] <= MAX_EMPTY_HANDLERS:
                 print(f"a request costs {ratios[-1]} empty handlers")
                 return
+    # This takes most of a minute, so it is only measured after a failure.
+    if (borne := request.getfixturevalue("mixed_rate")) < rate:
+        pytest.skip(f"{testing.TOO_BUSY}: it takes {borne:.0f} requests a second, and {rate} are needed")
     pytest.fail(
         f"a request may cost {MAX_EMPTY_HANDLERS} empty handlers; the tries had these costs or errors: {ratios}"
     )
