@@ -74,16 +74,22 @@ def addresses(request: pytest.FixtureRequest) -> Iterator[list[str]]:
 
 
 @pytest.mark.parametrize(
-    ("addresses", "with_habits"),
+    ("addresses", "with_habits", "goes_on"),
     [
-        pytest.param(1, True, id="one server, with habits"),
-        pytest.param(MANY, False, id="several servers", marks=pytest.mark.slow("15 minutes", "servers")),
-        pytest.param(MANY, True, id="several servers, with habits", marks=pytest.mark.slow("15 minutes", "servers")),
+        pytest.param(1, True, False, id="one server, with habits"),
+        pytest.param(1, False, True, id="one server", marks=pytest.mark.slow("7 minutes", "servers")),
+        pytest.param(MANY, False, True, id="several servers", marks=pytest.mark.slow("15 minutes", "servers")),
+        pytest.param(MANY, True, True, id="several, with habits", marks=pytest.mark.slow("15 minutes", "servers")),
     ],
     indirect=["addresses"],
 )
-def test_the_page_leads_to_a_system_that_takes_orders(addresses: list[str], with_habits: bool, tmp_path: Path) -> None:
-    """In a fresh clone, command by command. `make up` ends with orders. A second run changes nothing."""
+def test_the_page_leads_to_a_system_that_takes_orders(
+    addresses: list[str], with_habits: bool, goes_on: bool, tmp_path: Path
+) -> None:
+    """In a fresh clone, command by command. `make up` ends with orders.
+
+    If the test goes on, a second run changes nothing, a backup works, and the status shows no problem.
+    """
     lab = Lab(lab_name())
     clone = tmp_path / (habits.FOLDER if with_habits else "freehold")
     subprocess.run(["git", "clone", "--quiet", ROOT, clone], check=True)
@@ -128,7 +134,8 @@ def test_the_page_leads_to_a_system_that_takes_orders(addresses: list[str], with
         environment |= habits.PROXY if with_habits else {}  # the first of these steps has downloaded everything
     order = next(line for line in printed.splitlines() if line.strip().startswith("curl "))
     assert "202" in run(f"{order} --silent --output /dev/null --write-out '%{{http_code}}'")
-    again = run("LC_ALL=C.UTF-8 .venv/bin/ansible-playbook ansible/site.yml")
-    assert len(SETTLED.findall(again)) == len(addresses), again[-3000:]
-    assert "platform (buckets) is done" in run("make backup")
-    watch.wait_for(lambda: json.loads(run(f"{STATUS} || test $? = 1"))["problems"])
+    if goes_on:
+        again = run("LC_ALL=C.UTF-8 .venv/bin/ansible-playbook ansible/site.yml")
+        assert len(SETTLED.findall(again)) == len(addresses), again[-3000:]
+        assert "platform (buckets) is done" in run("make backup")
+        watch.wait_for(lambda: json.loads(run(f"{STATUS} || test $? = 1"))["problems"])
