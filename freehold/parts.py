@@ -151,7 +151,11 @@ PARTS: dict[str, Part] = {
         "a lost platform, rebuilt on empty servers from its recovery sheet", partial(_servers, "recovery")
     ),
     "servers": Part(
-        "three servers like those of a cloud, installed as the documentation describes", partial(_servers, "servers")
+        "one and three servers like those of a cloud, installed as the documentation describes",
+        partial(_servers, "servers"),
+    ),
+    "servers-habits": Part(
+        "three servers with DNS names, odd secrets and a proxy", partial(_servers, "servers-habits")
     ),
     "upgrade": Part("a lab of the first release, upgraded while it is in use", _upgrade),
     "package": Part("a lab that `freehold up` builds after `pip install`", partial(_alone, "package", "tests/package")),

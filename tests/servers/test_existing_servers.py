@@ -79,7 +79,9 @@ def addresses(request: pytest.FixtureRequest) -> Iterator[list[str]]:
         pytest.param(1, True, False, id="one server, with habits"),
         pytest.param(1, False, True, id="one server", marks=pytest.mark.slow("7 minutes", "servers")),
         pytest.param(MANY, False, True, id="several servers", marks=pytest.mark.slow("15 minutes", "servers")),
-        pytest.param(MANY, True, True, id="several, with habits", marks=pytest.mark.slow("15 minutes", "servers")),
+        pytest.param(
+            MANY, True, True, id="several servers, with habits", marks=pytest.mark.slow("15 minutes", "servers-habits")
+        ),
     ],
     indirect=["addresses"],
 )
