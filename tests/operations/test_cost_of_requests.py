@@ -48,11 +48,8 @@ def empty_ms() -> Iterator[Callable[[int], float]]:
             granian.terminate()
 
 
-def test_a_request_costs_no_more_than_it_used_to(
-    site: Site, request: pytest.FixtureRequest, empty_ms: Callable[[int], float]
-) -> None:
-    """The cost depends on the rate, so the rate is the same on every machine."""
-    rate, ratios = bench.LOW_RATE, []
+def check_cost(site: Site, rate: int, empty_ms: Callable[[int], float]) -> None:
+    ratios = []
     with locked(testing.LINTING), customers.signer(site) as signer:
         shop = bench.Shop(site, [signer.token() for _ in range(CUSTOMERS)], SECONDS)
         for _ in range(TRIES):
@@ -62,9 +59,20 @@ def test_a_request_costs_no_more_than_it_used_to(
             if "cpu_ms" in found and ratios[-1] <= MAX_EMPTY_HANDLERS:
                 print(f"a request costs {ratios[-1]} empty handlers")
                 return
-    # This takes most of a minute, so it is only measured after a failure.
-    if (borne := request.getfixturevalue("mixed_rate")) < rate:
-        pytest.skip(f"{testing.TOO_BUSY}: it takes {borne:.0f} requests a second, and {rate} are needed")
-    pytest.fail(
+    raise AssertionError(
         f"a request may cost {MAX_EMPTY_HANDLERS} empty handlers; the tries had these costs or errors: {ratios}"
     )
+
+
+def test_a_request_costs_no_more_than_it_used_to(
+    site: Site, request: pytest.FixtureRequest, empty_ms: Callable[[int], float]
+) -> None:
+    """The cost depends on the rate, so the rate is the same on every machine."""
+    rate = bench.LOW_RATE
+    try:
+        check_cost(site, rate, empty_ms)
+    except AssertionError:
+        # This takes most of a minute, so it is only measured after a failure.
+        if (borne := request.getfixturevalue("mixed_rate")) < rate:
+            pytest.skip(f"{testing.TOO_BUSY}: it takes {borne:.0f} requests a second, and {rate} are needed")
+        raise
