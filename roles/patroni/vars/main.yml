@@ -134,6 +134,7 @@ __patroni_parameters:
   log_line_prefix: "%p %q%u@%d %a "
   log_lock_waits: "on"
   log_min_duration_statement: 500ms
+  log_parameter_max_length: 0  # the parameters of statements are the data of users
   log_autovacuum_min_duration: 10s
   shared_preload_libraries: pg_stat_statements
 __patroni_replication_user: replicator

@@ -1,0 +1,20 @@
+"""PostgreSQL logs slow statements, and the logs are kept for days and read by operators."""
+
+from __future__ import annotations
+
+import uuid
+
+from tests.support import watch
+from tests.support.site import Site
+
+
+def test_a_slow_statement_is_logged_without_its_parameters(site: Site) -> None:
+    """They are the data of users, such as addresses and hashes of passwords."""
+    name, value = f"slow_{uuid.uuid4().hex}", uuid.uuid4().hex
+    # The second statement shows that all lines about the first are in the journal.
+    site.sql(f"SELECT pg_sleep(0.6), $1::text AS {name} \\bind {value} \\g\nSELECT pg_sleep(0.6) AS {name}_end")
+    host, read = site.primary(), "sudo journalctl --unit=patroni --since=-10min --output=cat"
+    watch.wait_for(lambda: [] if f"{name}_end" in site.ask(host, read) else ["the statements are not logged"])
+    logged = site.ask(host, read)
+    assert f"$1::text AS {name}" in logged
+    assert [line for line in logged.splitlines() if value in line] == []
