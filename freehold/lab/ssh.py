@@ -14,6 +14,9 @@ from freehold.lab.machine import LabError, run
 from freehold.lab.state import LabState
 
 START_SECONDS = 300  # patience: it costs nothing where a host comes up
+# The default exchange of OpenSSH 9, against quantum computers, takes a third of a second of CPU time for each login.
+# Connections to a lab never leave this machine.
+KEY_EXCHANGE = "KexAlgorithms=^curve25519-sha256"
 
 T = TypeVar("T")
 
@@ -29,16 +32,16 @@ def create_key(lab: LabState) -> bool:
     return True
 
 
+def arguments(lab: LabState) -> list[str]:
+    """Return the arguments that every ssh to a host of the lab needs, besides the key."""
+    known = f'UserKnownHostsFile="{lab.known_hosts}"'
+    return ["-F", "none", "-o", known, "-o", "StrictHostKeyChecking=yes", "-o", KEY_EXCHANGE]
+
+
 def run_on(lab: LabState, address: str, *command: str) -> str:
     """Return what a command printed on a host."""
-    options = (
-        "BatchMode=yes",
-        "ConnectTimeout=5",
-        "StrictHostKeyChecking=yes",
-        f'UserKnownHostsFile="{lab.known_hosts}"',
-    )
-    arguments = [argument for option in options for argument in ("-o", option)]
-    return run("ssh", "-F", "none", *arguments, "-i", str(lab.key), f"{USER}@{address}", *command, root=False)
+    options = ("-o", "BatchMode=yes", "-o", "ConnectTimeout=5", "-i", str(lab.key))
+    return run("ssh", *arguments(lab), *options, f"{USER}@{address}", *command, root=False)
 
 
 def wait(lab: LabState, name: str, address: str, root: Path) -> None:

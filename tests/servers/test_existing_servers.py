@@ -15,6 +15,7 @@ import pytest
 import yaml
 
 from freehold.lab import Lab, lab_name
+from freehold.lab import ssh as lab_ssh
 from freehold.lab.hosts import HostSpec
 from freehold.lab.volumes import Volume
 from freehold.parts import PART
@@ -95,7 +96,7 @@ def test_the_page_leads_to_a_system_that_takes_orders(
     lab = Lab(lab_name())
     clone = tmp_path / (habits.FOLDER if with_habits else "freehold")
     subprocess.run(["git", "clone", "--quiet", ROOT, clone], check=True)
-    ssh = shlex.join(["-F", "none", "-i", str(lab.key), "-o", f'UserKnownHostsFile="{lab.known_hosts}"'])
+    ssh = shlex.join([*lab_ssh.arguments(lab), "-i", str(lab.key)])
     environment = os.environ | {
         "ANSIBLE_SSH_COMMON_ARGS": ssh,
         "INVENTORY": "production",

@@ -18,6 +18,7 @@ import pytest
 import yaml
 
 from freehold.lab import Lab, lab_name
+from freehold.lab import ssh as lab_ssh
 from freehold.lab.hosts import HostSpec
 from freehold.lab.volumes import Volume
 from freehold.parts import PART
@@ -59,7 +60,7 @@ class Controller:
     def __init__(self, lab: Lab, folder: Path) -> None:
         self.folder, self.clone = folder, folder / "freehold"
         subprocess.run(["git", "clone", "--quiet", ROOT, self.clone], check=True)
-        self.ssh = shlex.join(["-F", "none", "-i", str(lab.key), "-o", f'UserKnownHostsFile="{lab.known_hosts}"'])
+        self.ssh = shlex.join([*lab_ssh.arguments(lab), "-i", str(lab.key)])
         of_tests = ("FREEHOLD_LAB", "FREEHOLD_ROOT", "FREEHOLD_INVENTORY", "FREEHOLD_LAYOUT", PART)
         self._environment = {name: value for name, value in os.environ.items() if name not in of_tests} | {
             "ANSIBLE_SSH_COMMON_ARGS": self.ssh,

@@ -16,7 +16,7 @@ from ansible.plugins.inventory import BaseInventoryPlugin
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 from freehold import paths
 from freehold.fleet import Fleet
-from freehold.lab.ssh import control_path
+from freehold.lab import ssh
 from freehold.shared_texts import share_texts
 from freehold.state_folders import lab_of
 
@@ -72,11 +72,9 @@ class InventoryModule(BaseInventoryPlugin):
             "lab_prefix": lab.description().get("prefix", DOCUMENTATION_PREFIX),
             "topology_state_dir": str(lab.state),
             "ansible_ssh_private_key_file": str(lab.key),
-            "ansible_ssh_common_args": shlex.join(
-                ["-F", "none", "-o", f'UserKnownHostsFile="{lab.known_hosts}"', "-o", "StrictHostKeyChecking=yes"]
-            ),
+            "ansible_ssh_common_args": shlex.join(ssh.arguments(lab)),
             # Ansible fills in its own %(...)s, ssh the rest.
-            "ansible_control_path": control_path(lab.name).replace("%", "%%"),
+            "ansible_control_path": ssh.control_path(lab.name).replace("%", "%%"),
         }
         secrets = lab.state / "secrets.yml"
         if secrets.exists():
