@@ -13,7 +13,7 @@ from pathlib import Path
 
 import yaml
 
-from freehold import artifacts, playbooks, secrets
+from freehold import artifacts, playbooks, secrets, ssh_command
 from freehold.lab import Lab, lab_name
 from freehold.token import request as request_token
 
@@ -122,7 +122,7 @@ def load() -> Site:
     inventory = os.environ.get("FREEHOLD_INVENTORY", "lab")
     lab = Lab(lab_name())
     names = ("address", "topology_vip", "topology_url", "topology_state_dir", "topology_issuer", "group_names")
-    found = playbooks.variables(inventory, "all", *names)
+    found = playbooks.variables(inventory, "all", *names, *ssh_command.VARIABLES)
     groups: dict[str, list[str]] = {}
     for host, values in sorted(found.items()):
         for group in values["group_names"]:
@@ -136,7 +136,7 @@ def load() -> Site:
         issuer=first["topology_issuer"],
         addresses={host: values["address"] for host, values in found.items()},
         inventory=inventory,
-        log_ins=playbooks.log_ins(inventory, "all"),
+        log_ins={host: ssh_command.of(host, found[host]) for host in sorted(found)},
         groups=groups,
     )
 
