@@ -10,6 +10,7 @@ import urllib.request
 from base64 import b64encode
 from dataclasses import dataclass
 from email.message import EmailMessage
+from functools import partial
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -17,6 +18,7 @@ from freehold.errors import UserError, WrongValueError
 
 SECONDS = 15
 PORTS = range(1, 2**16)
+PORT_WITH_TLS = "465"
 LOGGED_IN = 235
 SEVERITIES = ["critical", "warning"]
 TEXT = "This is a test. Alerts of {} will arrive here."
@@ -39,8 +41,6 @@ class Mail:
         if not found or int(found[1]) not in PORTS:
             wanted = "a name with a port, such as mail.example.com:587"
             raise WrongValueError("mail_server", f"must be {wanted} (it is {self.server})")
-        if int(found[1]) == smtplib.SMTP_SSL_PORT:
-            raise WrongValueError("mail_server", f"must have a port with STARTTLS, such as 587 (it is {self.server})")
 
     @property
     def variables(self) -> dict[str, str]:
@@ -95,13 +95,16 @@ def _post(address: str, content: dict[str, Any]) -> None:
 
 
 def _mail(mail: Mail, to: str, text: str) -> None:
-    """Send it as Alertmanager does, over STARTTLS only."""
+    """Send it as Alertmanager does, only over TLS: at once at port 465, elsewhere after STARTTLS."""
     message = EmailMessage()
     message["From"], message["To"], message["Subject"] = mail.sender, to, text
     message.set_content(text)
     host, _, port = mail.server.partition(":")
-    with smtplib.SMTP(host, int(port), timeout=SECONDS) as server:
-        server.starttls(context=ssl.create_default_context())
+    context = ssl.create_default_context()
+    connect = partial(smtplib.SMTP_SSL, context=context) if port == PORT_WITH_TLS else smtplib.SMTP
+    with connect(host, int(port), timeout=SECONDS) as server:
+        if port != PORT_WITH_TLS:
+            server.starttls(context=context)
         if mail.user:
             _log_in(server, mail.user, mail.password)
         server.send_message(message)

@@ -1,4 +1,4 @@
-"""A mail relay on this machine that wants STARTTLS and a login."""
+"""A mail relay on this machine that wants TLS and a login."""
 
 from __future__ import annotations
 
@@ -25,8 +25,8 @@ class Mails(list[Envelope]):
 
 
 @contextmanager
-def running(address: str, certificate: Path, password: str = PASSWORD) -> Iterator[Mails]:
-    """Run the relay on a free port. The file has its certificate and key."""
+def running(address: str, certificate: Path, password: str = PASSWORD, *, starttls: bool = True) -> Iterator[Mails]:
+    """Run the relay on a free port. The file has its certificate and key. Without STARTTLS, TLS starts at once."""
     found, login = Mails(), (USER.encode(), password.encode())
     context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
     context.load_cert_chain(certificate)
@@ -36,8 +36,10 @@ def running(address: str, certificate: Path, password: str = PASSWORD) -> Iterat
         found,
         address,
         found.port,
-        tls_context=context,
-        require_starttls=True,
+        ssl_context=None if starttls else context,
+        tls_context=context if starttls else None,
+        require_starttls=starttls,
+        auth_require_tls=starttls,
         auth_required=True,
         authenticator=lambda *asked: AuthResult(success=tuple(asked[-1]) == login, handled=False),
     )

@@ -75,6 +75,17 @@ def test_a_server_needs_a_port(server: str) -> None:
         Mail(server, USER)
 
 
-def test_the_port_without_starttls_is_refused() -> None:
-    with pytest.raises(WrongValueError, match="STARTTLS, such as 587"):
-        Mail("mail.example.com:465", USER)
+def test_port_465_is_accepted() -> None:
+    assert Mail("mail.example.com:465", USER).variables["alertmanager_smtp_host"] == "mail.example.com:465"
+
+
+# The relay warns because it knows only about TLS that was started by a command.
+@pytest.mark.filterwarnings("ignore:Requiring AUTH while not requiring TLS")
+def test_port_465_starts_with_tls(trusted: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    with mail_relay.running("127.0.0.1", trusted, starttls=False) as mails:
+        monkeypatch.setattr("freehold.alert_test.PORT_WITH_TLS", str(mails.port))
+        mail(mails.port, PASSWORD)
+        monkeypatch.setenv("SSL_CERT_FILE", str(certify(trusted.parent, "other")))
+        with pytest.raises(UserError, match="certificate verify failed"):
+            mail(mails.port, PASSWORD)
+    assert [got.rcpt_tos for got in mails] == [[TEAM]]

@@ -43,7 +43,9 @@ argument_specs:
         type: str
         default: ""
       alertmanager_smtp_host:
-        description: Mail server with its port, such as C(mail.example.com:587). Mail is sent only over STARTTLS.
+        description: >-
+          Mail server with its port, such as C(mail.example.com:587). Port 465 starts with TLS, and all other ports need
+          STARTTLS.
         type: str
         default: ""
       alertmanager_smtp_from:

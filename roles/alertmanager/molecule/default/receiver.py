@@ -1,6 +1,7 @@
 """Receive notifications of Alertmanager by HTTP and SMTP. GET returns all of them as JSON.
 
 Arguments: HTTP port, SMTP port, certificate, key, and the user name and password that mails require.
+Mails are also accepted at port 465, where TLS starts at once.
 """
 
 from __future__ import annotations
@@ -12,6 +13,7 @@ import json
 import ssl
 import sys
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from smtplib import SMTP_SSL_PORT
 from socketserver import StreamRequestHandler, ThreadingTCPServer
 from threading import Thread
 from typing import Any
@@ -48,7 +50,9 @@ class Mails(StreamRequestHandler):
 
     def handle(self) -> None:
         """Answer each command. Mails are accepted only over TLS and after a login."""
-        secure = known = False
+        secure, known = self.connection.getsockname()[1] == SMTP_SSL_PORT, False
+        if secure:
+            self._start_tls()
         self._say("220 localhost ESMTP")
         while line := self.rfile.readline().decode().strip():
             verb, _, rest = line.partition(" ")
@@ -57,8 +61,7 @@ class Mails(StreamRequestHandler):
                     self._say("250-localhost", "250 AUTH PLAIN" if secure else "250 STARTTLS")
                 case "STARTTLS":
                     self._say("220 go ahead")
-                    self.connection = self.context.wrap_socket(self.connection, server_side=True)
-                    self.rfile = self.connection.makefile("rb")
+                    self._start_tls()
                     secure = True
                 case "AUTH":
                     given = base64.b64decode(rest.partition(" ")[2]).decode().split("\0")[1:]
@@ -75,6 +78,10 @@ class Mails(StreamRequestHandler):
                     return
                 case _:
                     self._say("530 not before STARTTLS and AUTH")
+
+    def _start_tls(self) -> None:
+        self.connection = self.context.wrap_socket(self.connection, server_side=True)
+        self.rfile = self.connection.makefile("rb")
 
     def _say(self, *lines: str) -> None:
         self.connection.sendall("".join(f"{line}\r\n" for line in lines).encode())
@@ -100,7 +107,8 @@ def main(http: str, smtp: str, certificate: str, key: str, *login: str) -> None:
     Mails.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     Mails.context.load_cert_chain(certificate, key)
     Mails.login = (user, password)
-    Thread(target=ThreadingTCPServer(("127.0.0.1", int(smtp)), Mails).serve_forever, daemon=True).start()
+    for port in (int(smtp), SMTP_SSL_PORT):
+        Thread(target=ThreadingTCPServer(("127.0.0.1", port), Mails).serve_forever, daemon=True).start()
     ThreadingHTTPServer(("127.0.0.1", int(http)), Posts).serve_forever()
 
 

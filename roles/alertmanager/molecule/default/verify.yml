@@ -143,6 +143,36 @@
       register: alertmanager_read
       failed_when: "'Permission denied' not in alertmanager_read.stderr"
 
+    - name: Switch to the mail port that has no STARTTLS
+      ansible.builtin.include_role:
+        name: alertmanager
+      vars:
+        alertmanager_receivers:
+          - {name: night, severities: [critical], email_to: night@example.com}
+        alertmanager_smtp_host: localhost:465
+        alertmanager_smtp_from: freehold@example.com
+        alertmanager_smtp_user: freehold
+        alertmanager_smtp_password: verify
+        alertmanager_group_wait: 1s
+
+    - name: Send another alert
+      ansible.builtin.uri:
+        url: "{{ alertmanager_url }}"
+        method: POST
+        body_format: json
+        body:
+          - labels: {alertname: HostDown, instance: late, severity: critical}
+
+    - name: Check that its mail arrives
+      ansible.builtin.uri:
+        url: http://127.0.0.1:18080/
+      register: alertmanager_late
+      until: >-
+        'critical: HostDown on late'
+        in alertmanager_late.json | selectattr('to', 'eq', 'night@example.com') | map(attribute='subject')
+      retries: 60
+      delay: 1
+
     - name: Stop the receiver
       ansible.builtin.systemd_service:
         name: verify-receiver
