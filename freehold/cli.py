@@ -180,7 +180,7 @@ def _validate(inventory: str) -> None:
     """Check an inventory without connecting to a host."""
     from freehold import up
 
-    up.play(inventory, "validate")
+    up.validate(inventory)
 
 
 @freehold.command("preflight", panel=START, params=[INVENTORY])

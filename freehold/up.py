@@ -242,6 +242,13 @@ def play(inventory: str, *names: str, variables: Mapping[str, object] | None = N
     return recap
 
 
+def validate(inventory: str) -> None:
+    """Check an inventory. A lab that was never built gets its secrets first, or each would be reported as missing."""
+    if (file := secrets.file(inventory)) and not file.exists():
+        secrets.generate(file)
+    play(inventory, "validate")
+
+
 def converge(inventory: str) -> None:
     """Apply the inventory, and deploy the images that have changed in it."""
     play(inventory, "validate")

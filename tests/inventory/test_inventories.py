@@ -3,21 +3,36 @@
 from __future__ import annotations
 
 import json
+import os
+import shutil
 import subprocess
 import sys
+import uuid
 from pathlib import Path
 
 import pytest
 import yaml
 
 from freehold import specs
+from freehold.lab import Lab
 from tests.inventory.conftest import ROOT, Inventory, run_playbook, variables
 
 # But for one that asks Amazon which hosts it has: tests/aws.
 INVENTORIES = sorted(path.name for path in (ROOT / "inventories").iterdir() if not [*path.glob("*.aws_ec2.yml")])
 
 
-@pytest.mark.parametrize("name", INVENTORIES)
+def test_a_lab_that_was_never_built_is_accepted() -> None:
+    """It has no secrets yet."""
+    lab = Lab(f"new-{uuid.uuid4().hex[:8]}")
+    command, env = [sys.executable, "-m", "freehold", "validate"], {**os.environ, "FREEHOLD_LAB": lab.name}
+    try:
+        done = subprocess.run(command, capture_output=True, text=True, check=False, cwd=ROOT, env=env)
+    finally:
+        shutil.rmtree(lab.state)
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+@pytest.mark.parametrize("name", [name for name in INVENTORIES if name != "lab"])
 def test_inventories_are_accepted(name: str, tmp_path: Path) -> None:
     """`make validate` has nothing to say once the secrets are there."""
     generated = tmp_path / "generated.json"
