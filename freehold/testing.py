@@ -90,7 +90,7 @@ def lint(current: Phase) -> Result:
     shell = sorted({*tracked("*.sh"), *_scripts(b"#!/bin/sh", b"#!/usr/bin/env bash")})
     checks = [
         # It has Ansible check the syntax of every playbook.
-        Check("ansible-lint", ["ansible-lint", "--offline", "--nocolor"]),
+        Check("ansible-lint", [sys.executable, "-m", "tests.lint_ansible", "--offline", "--nocolor"]),
         Check("mypy", ["mypy", "--scripts-are-modules", *sources]),
         Check("ruff check", ["ruff", "check", *python, *scripts]),
         Check("ruff format", ["ruff", "format", "--check", *python, *scripts]),
