@@ -193,6 +193,8 @@ def tell(question: Any, *arguments: Any) -> Any:  # noqa: ANN401
     """Return the answer, or in words why there is none."""
     try:
         return question(*arguments)
+    except subprocess.TimeoutExpired as error:
+        return f"{error.cmd[0]} did not answer within {round(error.timeout, 1):g} s"
     except (RuntimeError, OSError, ValueError, StopIteration, subprocess.SubprocessError) as error:
         return f"{type(error).__name__}: {error}"
 

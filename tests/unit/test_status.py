@@ -176,3 +176,9 @@ def test_no_answer_at_all_has_its_own_exit_status() -> None:
     """A lab that is stopped is not a platform that is broken."""
     silent = {host: {"problem": "does not answer over SSH"} for host in HOSTS}
     assert status.summarise("lab", HOSTS, silent).exit_status == 3
+
+
+def test_a_command_that_takes_too_long_is_named_without_its_arguments() -> None:
+    """They can be dozens of packages."""
+    told = probe.tell(lambda: subprocess.run(["sleep", "5"], timeout=0.1, check=False))
+    assert told == "sleep did not answer within 0.1 s"
