@@ -244,7 +244,7 @@ def play(inventory: str, *names: str, variables: Mapping[str, object] | None = N
 
 def validate(inventory: str) -> None:
     """Check an inventory. A lab that was never built gets its secrets first, or each would be reported as missing."""
-    if (file := secrets.file(inventory)) and not file.exists():
+    if (file := secrets.file(inventory)) and not file.exists() and not (file.parent / "pki").exists():
         secrets.generate(file)
     play(inventory, "validate")
 

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from freehold import specs
+from freehold import specs, up
 from freehold.lab import Lab
 from tests.inventory.conftest import ROOT, Inventory, run_playbook, variables
 
@@ -191,3 +191,12 @@ def test_the_shops_secrets_are_needed_only_with_the_shop(inventory: Inventory) -
     assert inventory.judge() == (0, "")
     inventory.everywhere["services"] = "{{ topology_order_services }}"
     assert "Remove its entries from `services`" in inventory.judge()[1]
+
+
+def test_a_lab_that_lost_its_secrets_gets_no_new_ones(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Its hosts have the old ones, so `make converge` must go on refusing it."""
+    (tmp_path / "pki").mkdir()
+    monkeypatch.setattr("freehold.secrets.file", lambda _: tmp_path / "secrets.yml")
+    monkeypatch.setattr(up, "play", lambda *_: None)
+    up.validate("lab")
+    assert not (tmp_path / "secrets.yml").exists()
