@@ -1,7 +1,7 @@
 """Run ansible-lint with one syntax check for all playbooks and roles. The arguments are those of ansible-lint.
 
-By itself, it starts Ansible for each of them, which takes most of its time. It still does so if the one check fails,
-so a mistake is reported as usual.
+ansible-lint starts Ansible for each file, which takes most of its time. Here that happens only after the one check has
+failed, so a mistake is reported as usual.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from ansiblelint.errors import MatchError
 from ansiblelint.file_utils import Lintable
 from ansiblelint.runner import Runner
 
-# It has no option for this, and its version is pinned.
+# A private method, because ansible-lint has no option for this. requirements.in pins its version.
 _one_by_one = Runner._map_syntax_check_workers
 
 
@@ -43,7 +43,7 @@ def _together(
 
 
 if __name__ == "__main__":
-    # It keeps all that it reads, so frequent collections find nothing.
+    # ansible-lint keeps the files that it has read, so frequent garbage collections free little.
     gc.set_threshold(50_000, 20, 20)
     setattr(Runner, _one_by_one.__name__, _together)
     sys.exit(main(sys.argv))
