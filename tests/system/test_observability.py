@@ -40,7 +40,10 @@ SERVICES = ("orders-api", "orders-worker")
 UNNAMED = {"etcd", "patroni", "rabbitmq", "rabbitmq_queues", "valkey"}
 # How curl ends where no answer came: refused while the two agreed on TLS, or no way there.
 REFUSED, UNREACHED = "refused by TLS", "not reached"
-ENDS = {"35": REFUSED, "55": REFUSED, "56": REFUSED, "7": UNREACHED, "28": UNREACHED}
+TLS_ERRORS, CONNECTION_ERRORS = {"35", "55", "56"}, {"7", "28"}
+# Open ports are asked a few at a time: on a slow machine, all their TLS handshakes at once take seconds.
+OPEN_PORTS = f"--parallel-max 4 -m {watch.ANSWER_SECONDS}"
+CLOSED_PORTS = "--connect-timeout 2 -m 12"
 SKU = "SMOKE-1"
 # Longer than anything waits for an answer of Jaeger's: the host proxy 5 s, the order service 10 s.
 FROZEN_SECONDS = 12
@@ -135,16 +138,23 @@ def doors(site: Site) -> dict[str, set[str]]:
     return found
 
 
-def knock(site: Site, host: str, addresses: Iterable[str], identity: str = "") -> dict[str, str]:
+def knock(site: Site, host: str, addresses: Iterable[str], identity: str, pace: str) -> dict[str, str]:
     """Return the HTTP status or error that a host gets at each address, with one of its certificates or without."""
     asked = "".join(f'url = "{address}"\noutput = /dev/null\n' for address in addresses)
     shown = f"--cert {watch.PKI}/{identity}.crt --key {watch.PKI}/{identity}.key" if identity else ""
-    written = "-w '%{url} %{http_code} %{exitcode}\\n'"
-    curl = (
-        f"sudo curl -sZ --globoff --connect-timeout 2 -m 12 --cacert {watch.PKI}/ca.crt {shown} {written} -K - || true"
-    )
+    written = "-w '%{url} %{http_code} %{exitcode} %{num_connects}\\n'"
+    curl = f"sudo curl -sZ --globoff {pace} --cacert {watch.PKI}/ca.crt {shown} {written} -K - || true"
     said = [line.split() for line in site.ask(host, curl, asked).splitlines()]
-    return {url: code if code != "000" else ENDS.get(ended, f"curl ended with {ended}") for url, code, ended in said}
+    return {url: outcome(code, ended, int(connections)) for url, code, ended, connections in said}
+
+
+def outcome(code: str, ended: str, connections: int) -> str:
+    """Return how a request of curl ended. A port that accepts the connection was reached, however slow its TLS is."""
+    if code != "000":
+        return code
+    if ended in TLS_ERRORS:
+        return REFUSED
+    return UNREACHED if ended in CONNECTION_ERRORS and not connections else f"curl ended with {ended}"
 
 
 @pytest.fixture(scope="module")
@@ -152,7 +162,7 @@ def answers(site: Site, doors: dict[str, set[str]]) -> dict[str, dict[str, str]]
     """Return how each door of figures answers a Prometheus server's host, by the certificate that it shows."""
     addresses = sorted({address for found in doors.values() for address in found if "127.0.0.1" not in address})
     host = site.groups["prometheus"][0]
-    return {identity: knock(site, host, addresses, identity) for identity in ("prometheus", "node_exporter", "")}
+    return {shown: knock(site, host, addresses, shown, OPEN_PORTS) for shown in ("prometheus", "node_exporter", "")}
 
 
 @pytest.mark.parametrize("job", [*JOBS, *SERVICES])
@@ -181,7 +191,7 @@ def test_figures_are_told_to_ops_hosts_only(site: Site, doors: dict[str, set[str
             for door in doors_of_others
             if door.partition(":")[0] not in ("127.0.0.1", site.addresses[host])
         }
-        said = knock(site, host, sorted(closed), "node_exporter")
+        said = knock(site, host, sorted(closed), "node_exporter", CLOSED_PORTS)
         assert said == dict.fromkeys(closed, UNREACHED), host
 
 
@@ -212,7 +222,7 @@ def otlp(trace: str) -> str:
 def has_trace(site: Site, trace: str) -> list[str]:
     """Return a complaint unless one of the hosts that keep traces has this one."""
     for host in site.groups["jaeger"]:
-        found = json.loads(site.ask(host, f"curl -sS -m 5 127.0.0.1:16686/api/traces/{trace}"))
+        found = json.loads(site.ask(host, f"curl -sS -m {watch.ANSWER_SECONDS} 127.0.0.1:16686/api/traces/{trace}"))
         if found["data"] and found["data"][0]["spans"][0]["operationName"] == "test":
             return []
     return [f"no host of {site.groups['jaeger']} has the trace {trace}"]
@@ -226,7 +236,7 @@ def test_what_a_replica_sends_is_kept(site: Site, service: str) -> None:
         trace = uuid.uuid4().hex
         # In the container's network, where the image has no curl.
         process = f"$(sudo podman inspect --format '{{{{.State.Pid}}}}' {service}-1)"
-        post = f"curl -sS -m 5 -f -H 'Content-Type: application/json' -d @- http://10.89.{number}.1:15418/v1/traces"
+        post = f"curl -sS -m {watch.ANSWER_SECONDS} -f -H 'Content-Type: application/json' -d @- http://10.89.{number}.1:15418/v1/traces"
         site.ask(host, f"sudo nsenter --target {process} --net {post}", otlp(trace))
         watch.wait_for(partial(has_trace, site, trace), pause=0.5)
 
