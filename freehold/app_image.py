@@ -40,7 +40,7 @@ PYTHON = "3.13"
 GLIBC_MINOR = 41
 EPOCH = 1735689600  # the time of everything in the image: 2025-01-01
 
-_PACKAGES = ("python3",)
+_PACKAGES = ("libstdc++6", "python3")  # protobuf, which encodes traces, needs the first
 _CUSTOMIZE = f"""
 echo '{NAME}:x:{USER_ID}:{USER_ID}::/nonexistent:/usr/sbin/nologin' >>/etc/passwd
 echo '{NAME}:x:{USER_ID}:' >>/etc/group
@@ -50,6 +50,8 @@ find / -xdev -name __pycache__ -prune -exec rm -rf '{{}}' +
 PYTHONHASHSEED=0 python3 -m compileall -q -j1 --invalidation-mode unchecked-hash /usr/lib/python{PYTHON}
 """
 _COMPILE = "PYTHONHASHSEED=0 python3 -m compileall -q -j1 --invalidation-mode unchecked-hash"
+# If a system library is missing, some packages silently use slower Python code. So the build loads each compiled one.
+_LOAD = f"import ctypes, glob; [ctypes.CDLL(each) for each in glob.glob('/opt/{NAME}/lib/**/*.so', recursive=True)]"
 _COMMAND = "#!/usr/bin/python3 -P\nfrom orders.cli import main\n\nmain()\n"
 _MACHINES = {"x86_64": "amd64", "aarch64": "arm64"}
 
@@ -230,6 +232,7 @@ def _write(folder: Path, base: Path, packages: Path) -> None:
         home = root / "opt" / NAME
         home.mkdir()
         shutil.copytree(packages, home / "lib", ignore=shutil.ignore_patterns("__pycache__"))
+        run("chroot", str(root), "python3", "-B", "-c", _LOAD)
         run("chroot", str(root), "sh", "-e", "-c", f"{_COMPILE} /opt/{NAME}/lib")
         layers.append(_layer(_archive(root, [f"opt/{NAME}/lib"]), blobs))
         for part in ("src", "migrations"):
