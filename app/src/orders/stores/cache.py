@@ -2,15 +2,16 @@
 
 import asyncio
 import logging
+import random
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from typing import Any
 
 import libvalkey
 from opentelemetry.trace import SpanKind
-from valkey.asyncio.cluster import ClusterNode, ValkeyCluster
 
-from orders.settings import Settings
-from orders.stores.valkey import PREFIX, VALKEY, Command, Pipe, close_client, new_client
+from orders.settings import Address, Settings
+from orders.stores.valkey import PREFIX, SILENCE_SECONDS, VALKEY, Command, Layout, Pipe
 from orders.telemetry import metrics
 from orders.telemetry.tracing import span
 
@@ -35,9 +36,9 @@ class Hints:
     def __init__(self, settings: Settings) -> None:
         self._settings = settings
         self._tls = settings.tls()
-        self._client: ValkeyCluster | None = None  # only used to learn the layout of the cluster
-        self._pipes: dict[str, asyncio.Task[Pipe]] = {}
-        self._resting: dict[str, float] = {}
+        self._layout = Layout()
+        self._pipes: dict[Address, asyncio.Task[Pipe]] = {}
+        self._resting: dict[Address, float] = {}
         self._connecting: asyncio.Task[None] | None = None
 
     def start(self) -> None:
@@ -49,52 +50,65 @@ class Hints:
         """Close the connections."""
         if self._connecting:
             self._connecting.cancel()
-        for name in [*self._pipes]:
-            self._forget(name)
-        if self._client:
-            await close_client(self._client)
+        for node in [*self._pipes]:
+            self._forget(node)
 
     async def _connect(self) -> None:
         # In the background, because learning the layout takes longer than a request may wait.
         while True:
-            client = None
             try:
-                client = new_client(self._settings, "valkey_cache_nodes")
-                async with asyncio.timeout(CONNECT_SECONDS):
-                    await client.initialize()
+                layout = await self._read_layout()
                 break
             except Exception as error:  # noqa: BLE001  (as below)
                 _LOG.warning("Valkey is unavailable: %r", error)
-                if client:
-                    await close_client(client)
                 await asyncio.sleep(REST_SECONDS)
-        await asyncio.wait([self._pipe(node) for node in client.get_primaries()])
-        former, self._client = self._client, client
+        await asyncio.wait([self._pipe(node) for node in layout.primaries])
+        self._layout = layout
+        for node in self._pipes.keys() - layout.primaries:
+            self._forget(node)
         self._resting.clear()
         # This limits how often the layout is read.
         await asyncio.sleep(REST_SECONDS)
-        if former:
-            await close_client(former)
 
-    def _pipe(self, node: ClusterNode) -> asyncio.Task[Pipe]:
+    async def _read_layout(self) -> Layout:
+        """Return the layout from the first node that reports one, or raise the error of the last node."""
+        nodes = [*{*self._settings.addresses("valkey_cache_nodes"), *self._layout.nodes}]
+        # A node that is cut off from the others reports an old layout, so the same one is not always asked first.
+        random.shuffle(nodes)
+        # Late answers cause this, so the host is often busy. An open connection then saves a TLS handshake.
+        nodes.sort(key=lambda node: (node in self._resting, node not in self._layout.primaries))
+        for node in nodes[:-1]:
+            with suppress(OSError, ValueError, libvalkey.ReplyError):
+                return await self._layout_of(node)
+        return await self._layout_of(nodes[-1])
+
+    async def _layout_of(self, node: Address) -> Layout:
+        async with asyncio.timeout(SILENCE_SECONDS):
+            pipe = await asyncio.shield(self._pipe(node))
+        (slots,) = await pipe.ask([("CLUSTER", "SLOTS")], SILENCE_SECONDS)
+        if not slots:
+            raise ValueError(f"{node.host}:{node.port} belongs to no cluster")
+        return Layout(slots, node.host)
+
+    def _pipe(self, node: Address) -> asyncio.Task[Pipe]:
         """Return the task that opens, or has opened, the connection to a node."""
-        known = self._pipes.get(node.name)
+        known = self._pipes.get(node)
         if known is None or (known.done() and (known.cancelled() or known.exception() or not known.result().is_open)):
-            known = self._pipes[node.name] = asyncio.create_task(self._open(node))
+            known = self._pipes[node] = asyncio.create_task(self._open(node))
         return known
 
-    async def _open(self, node: ClusterNode) -> Pipe:
+    async def _open(self, node: Address) -> Pipe:
         return await Pipe.connect(
             node.host,
-            int(node.port),
+            node.port,
             tls=self._tls,
             user=self._settings.valkey_user,
             password=self._settings.secret("orders_valkey_password"),
             seconds=CONNECT_SECONDS,
         )
 
-    def _forget(self, name: str) -> None:
-        pipe = self._pipes.pop(name)
+    def _forget(self, node: Address) -> None:
+        pipe = self._pipes.pop(node)
         if not pipe.done():
             pipe.cancel()
         elif not pipe.cancelled() and not pipe.exception():
@@ -140,33 +154,30 @@ class Hints:
 
         Return whether Valkey confirmed all of them in time.
         """
-        nodes: dict[str, tuple[ClusterNode, list[Command]]] = {}
+        nodes: dict[Address, list[Command]] = {}
         for key, value in values.items():
             node = self._node(key)
             if node is None:
                 return False
             command: Command = ("SET", PREFIX + key, value, "EX", lifetime, *(("NX",) if if_absent else ()))
-            nodes.setdefault(node.name, (node, []))[1].append(command)
-        taken = await asyncio.gather(*(self._call(node, commands) for node, commands in nodes.values()))
+            nodes.setdefault(node, []).append(command)
+        taken = await asyncio.gather(*(self._call(node, commands) for node, commands in nodes.items()))
         return bool(taken) and all(answers is not None for answers in taken)
 
     async def _ask(self, key: str, *commands: Command) -> list[Any] | None:
         node = self._node(key)
         return await self._call(node, commands) if node else None
 
-    def _node(self, key: str) -> ClusterNode | None:
+    def _node(self, key: str) -> Address | None:
         """Return the node that holds a key, or None if it is unknown."""
-        if self._client is None:
-            return None
-        try:
-            return self._client.get_node_from_key(PREFIX + key)
-        except Exception:  # noqa: BLE001  (as below)
+        node = self._layout.primary(PREFIX + key)
+        if node is None:
             self.start()
-            return None
+        return node
 
-    async def _call(self, node: ClusterNode, commands: Sequence[Command]) -> list[Any] | None:
+    async def _call(self, node: Address, commands: Sequence[Command]) -> list[Any] | None:
         """Return a node's responses, or None if it does not respond in time."""
-        if asyncio.get_running_loop().time() < self._resting.get(node.name, 0.0):
+        if asyncio.get_running_loop().time() < self._resting.get(node, 0.0):
             _SPARED.inc()
             return None
         try:
@@ -184,7 +195,7 @@ class Hints:
             _FAILED.inc()
             redirected = str(error).partition(" ")[0] if isinstance(error, libvalkey.ReplyError) else ""
             if redirected not in {"MOVED", "ASK"}:
-                self._resting[node.name] = asyncio.get_running_loop().time() + REST_SECONDS
+                self._resting[node] = asyncio.get_running_loop().time() + REST_SECONDS
             if redirected != "ASK":  # ASK only means that the slot is being moved
                 self.start()  # another node may serve these keys: read the layout again
             return None
