@@ -2,13 +2,17 @@
 
 import asyncio
 import re
+import time
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
+import psycopg
+import pytest
 import uvloop
 
 from orders.settings import Settings
 from orders.stores.cache import REST_SECONDS, Hints
+from orders.stores.postgres import deadline
 from orders.stores.valkey import PREFIX
 from servers import START_SECONDS, TRIES, Valkey, frozen
 from service import Platform
@@ -76,3 +80,22 @@ def test_the_cache_finds_the_replica_that_replaces_a_silent_node(platform: Platf
         uvloop.run(replaced())
     finally:
         cluster.wait()
+
+
+def test_an_answer_of_postgresql_counts_if_only_this_process_was_late(platform: Platform) -> None:
+    settings = Settings.from_environment(platform.environment)
+
+    async def read(query: str, busy_seconds: float) -> object:
+        async with await psycopg.AsyncConnection.connect(
+            settings.conninfo(settings.database_url), autocommit=True
+        ) as connection:
+            await connection.execute("SELECT")
+            with deadline(connection, 0.3):
+                asyncio.get_running_loop().call_later(0.01, time.sleep, busy_seconds)
+                found = await (await connection.execute(query)).fetchone()
+            await connection.execute("SELECT")
+            return found
+
+    assert uvloop.run(read("SELECT 1 FROM pg_sleep(0.1)", 1.5)) == (1,)
+    with pytest.raises(psycopg.OperationalError):
+        uvloop.run(read("SELECT 1 FROM pg_sleep(3)", 0.5))

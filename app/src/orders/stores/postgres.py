@@ -30,12 +30,19 @@ _POSTGRESQL: Attributes = {"db.system.name": "postgresql", "db.namespace": "orde
 
 POOL_SECONDS = 0.4
 QUERY_SECONDS = 0.8
+READ_SECONDS = 0.1  # to read a response that is waiting at the deadline
 REPLICAS_REST_SECONDS = 1.0
 # Connections are renewed this often, so that a new read replica or a reloaded host proxy soon gets its share of them.
 CONNECTION_SECONDS = 120.0
 
 # If PgBouncer keeps a client's prepared statements for all server connections, it gives them names of its own.
 _IS_RENAMED = "SELECT FROM pg_prepared_statements WHERE statement = current_query() AND name LIKE 'PGBOUNCER%'"
+
+
+def _has_input(connection: AsyncConnection) -> bool:
+    poller = select.poll()
+    poller.register(connection.fileno(), select.POLLIN)
+    return bool(poller.poll(0))
 
 
 def _sever(connection: AsyncConnection) -> None:
@@ -46,8 +53,21 @@ def _sever(connection: AsyncConnection) -> None:
 
 @contextmanager
 def deadline(connection: AsyncConnection, seconds: float) -> Iterator[None]:
-    """Cut the connection after `seconds`. Code that waits for it then gets an OperationalError at once."""
-    timer = asyncio.get_running_loop().call_later(seconds, _sever, connection)
+    """Cut the connection after `seconds`. Code that waits for it then gets an OperationalError at once.
+
+    A response that has arrived may still be read. Then only this process is late, and a new connection would add work.
+    """
+    loop = asyncio.get_running_loop()
+    timer: asyncio.TimerHandle
+
+    def look() -> None:
+        nonlocal timer
+        if not connection.closed and _has_input(connection):
+            timer = loop.call_later(READ_SECONDS, look)
+        else:
+            _sever(connection)
+
+    timer = loop.call_later(seconds, look)
     try:
         yield
     finally:
@@ -69,9 +89,7 @@ async def allow_preparing(connection: AsyncConnection) -> None:
 
 async def _is_open(connection: AsyncConnection) -> bool:
     """Return whether an idle connection is still open. Its socket becomes readable when the other end closes it."""
-    poller = select.poll()
-    poller.register(connection.fileno(), select.POLLIN)
-    return not poller.poll(0)
+    return not _has_input(connection)
 
 
 async def _responds(connection: AsyncConnection) -> bool:
