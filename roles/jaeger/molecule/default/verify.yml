@@ -115,6 +115,13 @@
       retries: 60
       delay: 1
 
+    # Jaeger would have tried that at the latest when it stopped.
+    - name: Check that Jaeger sends no traces of its own searches to a port where nothing listens
+      ansible.builtin.command: journalctl --unit=jaeger --output=cat
+      register: jaeger_log
+      changed_when: false
+      failed_when: "':4317' in jaeger_log.stdout"
+
     - name: Fill the current half of the traces
       ansible.builtin.command: fallocate --length 32M /var/lib/jaeger/current/full
       changed_when: true
