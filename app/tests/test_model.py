@@ -92,7 +92,9 @@ class Shop:
         environment = {"ORDERS_DATABASE_URL": self._url, "ORDERS_DATABASE_RO_URL": self._url}
         assert platform.finish("migrate", **environment)[0] == 0
         self.replicas = [Api(platform, port, **environment) for port in PORTS]
-        self.workers = [Workers(platform, port, **environment) for port in WORKER_PORTS]
+        # Both workers get orders, so that they race.
+        equal = {**environment, "ORDERS_WORKER_FIRST_MESSAGES": "0"}
+        self.workers = [Workers(platform, port, **equal) for port in WORKER_PORTS]
         self.pool = ThreadPoolExecutor(8)
         # One connection holds locks, the other one watches who waits for them.
         self.holder, self._observer = (platform.postgres.admin(self._database) for _ in range(2))

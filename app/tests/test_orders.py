@@ -1,12 +1,15 @@
 """Orders are accepted into the queue, then settled or refused, and can be read at their address."""
 
+import re
+from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from uuid import uuid4
 
 import psycopg
 import pytest
 
-from service import Api, Platform, Workers, same_order
+from servers import QUEUES, frozen, wait_until
+from service import NUMBERS, Api, Platform, Workers, same_order
 
 
 def test_an_order_is_accepted_and_settled(api: Api, worker: Workers, name: str) -> None:
@@ -169,8 +172,43 @@ def test_what_cannot_be_sold_is_refused_with_the_reason_and_alone(
     assert connection.execute("SELECT sum(quantity) FROM stock WHERE sku LIKE %s", (f"{sku}%",)).fetchone() == (0,)
 
 
+@pytest.fixture
+def equal_workers(platform: Platform, no_worker: Workers) -> Iterator[Sequence[Workers]]:
+    """Start two workers that both get orders."""
+    workers = [Workers(platform, port, ORDERS_WORKER_FIRST_MESSAGES="0") for port in (8102, 8107)]
+    for wait in (False, True):
+        for worker in workers:
+            worker.start(wait=wait)
+    yield workers
+    for worker in workers:
+        worker.close()
+
+
+def batches(worker: Workers) -> float:
+    return float(re.findall(r"\norders_batch_seconds_count (\S+)", worker.client.get("/metrics").text)[0])
+
+
+def test_few_orders_go_to_the_newest_worker_and_to_another_if_it_hangs(
+    platform: Platform, api: Api, no_messages: None, worker: Workers, second_worker: Workers, name: str
+) -> None:
+    def settle(count: int) -> None:
+        for address in [api.place({"P-00006": 1}, f"{name}-{next(NUMBERS)}", name) for _ in range(count)]:
+            assert api.decided(address)["state"] == "settled"
+
+    def consumers() -> set[int]:
+        with platform.rabbitmq.connect() as operator:
+            channel = operator.channel()
+            return {channel.queue_declare(queue, passive=True).method.consumer_count for queue in QUEUES}
+
+    wait_until(lambda: consumers() == {4}, "two consumers of each worker")
+    settle(12)
+    assert batches(worker) == 0
+    with frozen(second_worker.process):
+        settle(12)
+
+
 def test_stock_never_falls_below_nothing_with_two_workers_and_many_buyers(
-    api: Api, worker: Workers, second_worker: Workers, connection: psycopg.Connection, name: str
+    api: Api, equal_workers: Sequence[Workers], connection: psycopg.Connection, name: str
 ) -> None:
     sku = name.upper()[-30:]
     connection.execute("INSERT INTO product VALUES (%s, 'rare', 100, 'EUR')", (sku,))
@@ -178,7 +216,8 @@ def test_stock_never_falls_below_nothing_with_two_workers_and_many_buyers(
     with ThreadPoolExecutor(8) as pool:
         addresses = [*pool.map(lambda n: api.place({sku: 1, "P-00006": 1}, f"{name}-{n}", name), range(80))]
     orders = [api.decided(address) for address in addresses]
-    assert second_worker.stop() == 0
+    wait_until(lambda: all(map(batches, equal_workers)), "a batch of each worker")
+    assert [worker.stop() for worker in equal_workers] == [0, 0]
     assert sorted(str(order.get("refusal")) for order in orders) == ["None"] * 50 + ["too_little_stock"] * 30
     assert connection.execute("SELECT quantity FROM stock WHERE sku = %s", (sku,)).fetchone() == (0,)
     sold = "SELECT sum(quantity) FROM order_line JOIN orders ON id = order_id WHERE sku = %s AND state = 'settled'"

@@ -90,6 +90,8 @@ class Settings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     rabbitmq_user: str = "orders"
     # How long an order may wait for others to share its message. Must be 0 while workers run that do not know bundles.
     bundle_milliseconds: Annotated[int, msgspec.Meta(ge=0, le=50)] = 0
+    # How many messages of each queue a worker gets before older workers get any; 0: all workers get the same share.
+    worker_first_messages: Annotated[int, msgspec.Meta(ge=0, le=200)] = 16
     # Partitions of events and deliveries are detached this many months after their end; 0: never.
     keep_months: Annotated[int, msgspec.Meta(ge=0, le=1200)] = 0
     valkey_cache_nodes: str = ""  # host:port,...; empty: no cache in Valkey

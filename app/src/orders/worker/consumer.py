@@ -1,6 +1,7 @@
 """Consumes orders from the intake queues in batches."""
 
 import asyncio
+import time
 from collections import deque
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
@@ -57,6 +58,7 @@ class Consumer(Link):
 
     def __init__(self, settings: Settings) -> None:
         super().__init__(settings, settings.addresses("rabbitmq_nodes"))
+        self._started_ms = time.time_ns() // 1_000_000
         self._buffer: deque[Delivery] = deque()
         self._waiting = 0  # orders in the buffer
         self._changed = asyncio.Event()
@@ -69,11 +71,18 @@ class Consumer(Link):
         self._published = 0
         self._channel.confirm_delivery(self._on_confirm)
         self._channel.add_on_return_callback(lambda *_: self.drop("a queue no longer exists"))
-        self._channel.basic_qos(prefetch_count=PREFETCH)
+        # A batch costs much more than an order in it. So the newest worker gets the first messages, and others only
+        # get what exceeds them. The newest, because a faulty version should show at the first host of a deploy.
+        if first := self._settings.worker_first_messages:
+            self._consume(first, priority=self._started_ms)
+        self._consume(PREFETCH - first, priority=0)
+        self.become_ready()
+
+    def _consume(self, most: int, *, priority: int) -> None:
+        self._channel.basic_qos(prefetch_count=most)
         for number in range(1, LANES + 1):
             queue = f"intake-{number}"
-            self._channel.basic_consume(queue, partial(self._on_delivery, queue))
-        self.become_ready()
+            self._channel.basic_consume(queue, partial(self._on_delivery, queue), arguments={"x-priority": priority})
 
     def lost(self) -> None:
         """Drop the buffer. The broker will deliver these messages again."""
