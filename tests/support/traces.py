@@ -9,7 +9,6 @@ from collections.abc import Iterable
 import httpx
 
 from freehold.token import trust
-from tests.support import watch
 from tests.support.site import Site
 
 
@@ -31,7 +30,7 @@ def place_order(site: Site, sku: str) -> str:
 
 def unseen(site: Site, trace: str, hosts: Iterable[str]) -> list[str]:
     """Return a complaint for each part of an order's way that these hosts' Jaeger together do not have."""
-    asked = f"curl -sS -m {watch.ANSWER_SECONDS} 127.0.0.1:16686/api/traces/{trace}"
+    asked = f"curl -sS -m 5 127.0.0.1:16686/api/traces/{trace}"
     traces = [one for host in hosts for one in json.loads(site.ask(host, asked))["data"] or []]
     services = {process["serviceName"] for one in traces for process in one["processes"].values()}
     tags = {tag["key"] for one in traces for span in one["spans"] for tag in span["tags"]}

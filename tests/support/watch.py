@@ -19,15 +19,13 @@ from freehold import playbooks
 from tests.support.site import PATIENCE_SECONDS, ROOT, HostError, Site
 
 PKI = "/etc/freehold/pki"
-# How long a test waits for an answer whose speed it does not judge.
-ANSWER_SECONDS = 30
 Message = dict[str, Any]
 
 
 def curl(identity: str, url: str) -> str:
     """Return the command with which a host asks for an address, showing one of its certificates."""
     files = f"--cacert {PKI}/ca.crt --cert {PKI}/{identity}.crt --key {PKI}/{identity}.key"
-    return f"sudo curl -sS -m {ANSWER_SECONDS} {files} {shlex.quote(url)}"
+    return f"sudo curl -sS -m 30 {files} {shlex.quote(url)}"
 
 
 def ask(site: Site, path: str, host: str = "") -> Any:  # noqa: ANN401

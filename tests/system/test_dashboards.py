@@ -125,7 +125,7 @@ def lines(site: Site, queries: Sequence[str], limit: int) -> list[list[dict[str,
     address = "127.0.0.1:9428/select/logsql/query"
     urls = "".join(f'url = "{address}?{urlencode({"query": query, **shared})}"\n' for query in queries)
     # Each answer has a line for each row, and then an empty one.
-    printed = site.ask(site.groups["loki"][0], f"curl -fsS -m {watch.ANSWER_SECONDS} -w '\\n' -K -", urls)
+    printed = site.ask(site.groups["loki"][0], "curl -fsS -m 10 -w '\\n' -K -", urls)
     found: list[list[dict[str, str]]] = [[]]
     for line in printed.split("\n")[:-1]:
         if line:
@@ -177,7 +177,7 @@ def grafana(site: Site) -> str:
 def test_grafana_has_all_dashboards_and_reaches_its_data(site: Site, grafana: str) -> None:
     """It loads each dashboard, and each data source answers it."""
     admin = '$(sudo sed -n \'s/^admin_password = "*\\([^"]*\\)"*$/\\1/p\' /etc/grafana/grafana.ini)'
-    curl = f'curl -fsS -m {watch.ANSWER_SECONDS} -u "admin:{admin}" http://127.0.0.1:3000/grafana/api'
+    curl = f'curl -fsS -m 10 -u "admin:{admin}" http://127.0.0.1:3000/grafana/api'
     for name, board in BOARDS.items():
         found = json.loads(site.ask(grafana, f"{curl}/dashboards/uid/freehold-{name}"))
         assert found["dashboard"]["title"] == board["title"]

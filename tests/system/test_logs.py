@@ -144,7 +144,7 @@ def test_only_hosts_write_logs_and_only_prometheus_reads_them(site: Site) -> Non
     assert site.ask(data, watch.curl("node_exporter", write) + post) == "403"
     assert site.ask(data, watch.curl("syslog_ng", read) + code) == "403"
     with pytest.raises(HostError, match="certificate"):
-        site.ask(data, f"sudo curl -sS -m {watch.ANSWER_SECONDS} --cacert {watch.PKI}/ca.crt '{read}'{code}")
+        site.ask(data, f"sudo curl -sS -m 5 --cacert {watch.PKI}/ca.crt '{read}'{code}")
 
 
 def test_only_operators_search_logs_in_a_browser(site: Site) -> None:

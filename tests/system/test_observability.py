@@ -42,7 +42,7 @@ UNNAMED = {"etcd", "patroni", "rabbitmq", "rabbitmq_queues", "valkey"}
 REFUSED, UNREACHED = "refused by TLS", "not reached"
 TLS_ERRORS, CONNECTION_ERRORS = {"35", "55", "56"}, {"7", "28"}
 # Open ports are asked a few at a time: on a slow machine, all their TLS handshakes at once take seconds.
-OPEN_PORTS = f"--parallel-max 4 -m {watch.ANSWER_SECONDS}"
+OPEN_PORTS = "--parallel-max 4 -m 12"
 CLOSED_PORTS = "--connect-timeout 2 -m 12"
 SKU = "SMOKE-1"
 # Longer than anything waits for an answer of Jaeger's: the host proxy 5 s, the order service 10 s.
@@ -222,7 +222,7 @@ def otlp(trace: str) -> str:
 def has_trace(site: Site, trace: str) -> list[str]:
     """Return a complaint unless one of the hosts that keep traces has this one."""
     for host in site.groups["jaeger"]:
-        found = json.loads(site.ask(host, f"curl -sS -m {watch.ANSWER_SECONDS} 127.0.0.1:16686/api/traces/{trace}"))
+        found = json.loads(site.ask(host, f"curl -sS -m 5 127.0.0.1:16686/api/traces/{trace}"))
         if found["data"] and found["data"][0]["spans"][0]["operationName"] == "test":
             return []
     return [f"no host of {site.groups['jaeger']} has the trace {trace}"]
@@ -236,7 +236,7 @@ def test_what_a_replica_sends_is_kept(site: Site, service: str) -> None:
         trace = uuid.uuid4().hex
         # In the container's network, where the image has no curl.
         process = f"$(sudo podman inspect --format '{{{{.State.Pid}}}}' {service}-1)"
-        post = f"curl -sS -m {watch.ANSWER_SECONDS} -f -H 'Content-Type: application/json' -d @- http://10.89.{number}.1:15418/v1/traces"
+        post = f"curl -sS -m 5 -f -H 'Content-Type: application/json' -d @- http://10.89.{number}.1:15418/v1/traces"
         site.ask(host, f"sudo nsenter --target {process} --net {post}", otlp(trace))
         watch.wait_for(partial(has_trace, site, trace), pause=0.5)
 

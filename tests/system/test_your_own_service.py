@@ -136,10 +136,7 @@ def test_an_entry_makes_a_container_a_service_that_users_reach(site: Site, hello
     """By the edge, on every app host, at its own port, within its own limits, as nobody on the host."""
     assert hello.get() == (HTTPStatus.OK, "first")
     for host in site.groups["app"]:
-        assert (
-            site.ask(host, f"curl -sS -m {watch.ANSWER_SECONDS} http://10.89.{NUMBER}.11:{PORT}/hello/").strip()
-            == "first"
-        )
+        assert site.ask(host, f"curl -sS -m 5 http://10.89.{NUMBER}.11:{PORT}/hello/").strip() == "first"
         shown = site.ask(host, "systemctl show -p MemoryMax -p CPUQuotaPerSecUSec svc-hello@1").split()
         assert sorted(shown) == ["CPUQuotaPerSecUSec=250ms", f"MemoryMax={MEMORY_MB * 1024 * 1024}"]
         process = site.ask(host, "sudo podman inspect --format '{{.State.Pid}}' hello-1").strip()
@@ -171,7 +168,7 @@ def test_it_reaches_what_its_egress_names_and_nothing_else(site: Site, hello: He
     for host in site.groups["app"]:
         inside = "sudo nsenter --target $(sudo podman inspect --format '{{.State.Pid}}' hello-1) --net"
         trace = uuid.uuid4().hex
-        post = f"curl -sS -m {watch.ANSWER_SECONDS} -f -H 'Content-Type: application/json' -d @- http://{GATEWAY}:15418/v1/traces"
+        post = f"curl -sS -m 5 -f -H 'Content-Type: application/json' -d @- http://{GATEWAY}:15418/v1/traces"
         site.ask(host, f"{inside} {post}", otlp(trace))
         watch.wait_for(partial(has_trace, site, trace), pause=0.5)
         signer = buckets.client(buckets.access(buckets.PUBLIC) | {"AWS_ENDPOINT_URL": f"http://{GATEWAY}:15490"})
