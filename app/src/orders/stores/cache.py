@@ -75,7 +75,7 @@ class Hints:
         nodes = [*{*self._settings.addresses("valkey_cache_nodes"), *self._layout.nodes}]
         # A node that is cut off from the others reports an old layout, so the same one is not always asked first.
         random.shuffle(nodes)
-        # Late answers cause this, so the host is often busy. An open connection then saves a TLS handshake.
+        # Primaries come first, because their connections are open. A TLS handshake would slow down a busy host.
         nodes.sort(key=lambda node: (node in self._resting, node not in self._layout.primaries))
         for node in nodes[:-1]:
             with suppress(OSError, ValueError, libvalkey.ReplyError):

@@ -115,7 +115,7 @@
       retries: 60
       delay: 1
 
-    # Jaeger would have tried that at the latest when it stopped.
+    # This follows the restart, because Jaeger sends its remaining spans when it stops.
     - name: Check that Jaeger sends no traces of its own searches to a port where nothing listens
       ansible.builtin.command: journalctl --unit=jaeger --output=cat
       register: jaeger_log
