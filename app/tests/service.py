@@ -296,6 +296,14 @@ def skus(api: Api, **parameters: object) -> list[str]:
     return [product["sku"] for product in answer.json()]
 
 
+def figure(client: httpx.Client, name: str) -> float:
+    """Return the sum of a metric over its labels."""
+    lines = client.get("/metrics").text.splitlines()
+    found = [float(line.rpartition(" ")[2]) for line in lines if line.startswith((f"{name} ", f"{name}{{"))]
+    assert found, name
+    return sum(found)
+
+
 class Workers:
     """A worker that tests start and stop."""
 

@@ -1,6 +1,5 @@
 """Orders are accepted into the queue, then settled or refused, and can be read at their address."""
 
-import re
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from uuid import uuid4
@@ -9,7 +8,7 @@ import psycopg
 import pytest
 
 from servers import QUEUES, frozen, wait_until
-from service import NUMBERS, Api, Platform, Workers, same_order
+from service import NUMBERS, Api, Platform, Workers, figure, same_order
 
 
 def test_an_order_is_accepted_and_settled(api: Api, worker: Workers, name: str) -> None:
@@ -185,7 +184,7 @@ def equal_workers(platform: Platform, no_worker: Workers) -> Iterator[Sequence[W
 
 
 def batches(worker: Workers) -> float:
-    return float(re.findall(r"\norders_batch_seconds_count (\S+)", worker.client.get("/metrics").text)[0])
+    return figure(worker.client, "orders_batch_seconds_count")
 
 
 def test_few_orders_go_to_the_newest_worker_and_to_another_if_it_hangs(

@@ -4,19 +4,10 @@ import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
-import httpx
 import pytest
 
 from servers import QUEUES, frozen, wait_until
-from service import Api, Platform, Workers
-
-
-def figure(client: httpx.Client, name: str) -> float:
-    """Return the sum of a metric over its labels."""
-    lines = client.get("/metrics").text.splitlines()
-    found = [float(line.rpartition(" ")[2]) for line in lines if line.startswith((f"{name} ", f"{name}{{"))]
-    assert found, name
-    return sum(found)
+from service import Api, Platform, Workers, figure
 
 
 @pytest.fixture
