@@ -124,6 +124,7 @@ async def send(asked: argparse.Namespace) -> list[Attempt]:
         asyncio.TaskGroup() as group,
     ):
         renewing = asyncio.create_task(renew(client, asked))
+        print("logged in", flush=True)
         room = asyncio.Semaphore(asked.at_once or math.ceil(asked.rate * OPEN_SECONDS))
         start = time.monotonic()
         for number in range(asked.most):
@@ -222,12 +223,20 @@ class Load:
 
     @contextmanager
     def running(self) -> Iterator[subprocess.Popen[bytes]]:
-        """Send until the block ends, and go on after the last answer; the dashboard Tests shows when that was."""
+        """Send from the start of the block until it ends, and go on after the last answer.
+
+        The dashboard Tests shows when that was.
+        """
         self._mark("begins")
         self._file.parent.mkdir(parents=True, exist_ok=True)
         self._file.unlink(missing_ok=True)
-        with subprocess.Popen(self._command, stdin=subprocess.PIPE, cwd=ROOT, env=self._environment) as sender:
+        with subprocess.Popen(
+            self._command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, cwd=ROOT, env=self._environment
+        ) as sender:
             try:
+                # On a busy machine its start takes seconds. A fault in that time would hit its login, not its orders.
+                assert sender.stdout
+                assert sender.stdout.readline(), f"the load did not start: it ended with status {sender.wait()}"
                 yield sender
             finally:
                 sender.communicate(timeout=self._most_seconds + 2 * ANSWER_SECONDS)
