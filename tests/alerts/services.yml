@@ -68,3 +68,26 @@ tests:
               summary: "OpenBao on ops1 does not answer (0 servers there are ready)."
               dashboard: "/d/freehold-service"
               runbook: docs/runbooks/OpenBaoDown.md
+  - name: "KeycloakSplit: two servers that stay apart, but not one that is alone"
+    interval: 1m
+    input_series:
+      - series: 'vendor_cluster_size{job="keycloak", instance="ops1", node="ops1-1"}'
+        values: '2 1x9'
+      - series: 'vendor_cluster_size{job="keycloak", instance="ops2", node="ops2-1"}'
+        values: '2 stale _x3 1x5'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: KeycloakSplit, exp_alerts: []}
+      - {eval_time: 6m, alertname: KeycloakSplit, exp_alerts: []}
+      - eval_time: 8m
+        alertname: KeycloakSplit
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: ops1}
+            exp_annotations:
+              summary: "Keycloak on ops1 is cut off from another one (cluster size 1)."
+              dashboard: "/d/freehold-monitoring"
+              runbook: docs/runbooks/KeycloakSplit.md
+          - exp_labels: {severity: critical, instance: ops2}
+            exp_annotations:
+              summary: "Keycloak on ops2 is cut off from another one (cluster size 1)."
+              dashboard: "/d/freehold-monitoring"
+              runbook: docs/runbooks/KeycloakSplit.md

@@ -46,3 +46,13 @@ groups:
           summary: "OpenBao on {{ $labels.instance }} does not answer ({{ $value }} servers there are ready)."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-service"
           runbook: docs/runbooks/OpenBaoDown.md
+      - alert: KeycloakSplit
+        expr: >-
+          max by (instance, zone) (vendor_cluster_size{job="keycloak"})
+          < scalar(count(vendor_cluster_size{job="keycloak"}))
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Keycloak on {{ $labels.instance }} is cut off from another one (cluster size {{ $value }})."
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-monitoring"
+          runbook: docs/runbooks/KeycloakSplit.md
