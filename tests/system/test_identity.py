@@ -19,6 +19,8 @@ SKU = "IDENTITY-1"
 SEEN_SECONDS = 5  # within which app hosts see that it is back
 DARK_SECONDS = 20
 LOG_INS = 12
+# Within which logins work again after a provider's host has died.
+TAKEN_OVER_SECONDS = 25
 
 
 @pytest.fixture
@@ -48,6 +50,12 @@ def wait_for_keycloak(site: Site, hosts: list[str]) -> None:
         PATIENCE_SECONDS,
         pause=1,
     )
+
+
+def apart(site: Site, hosts: list[str]) -> list[str]:
+    """Return the hosts whose Keycloak is not in one cluster with all others."""
+    size = "curl -fs http://127.0.0.1:9000/auth/metrics | sed -n 's/^vendor_cluster_size.* //p'"
+    return [f"{host}: {said!r}" for host, said in site.ask_all(hosts, size).items() if said != f"{len(hosts)}.0\n"]
 
 
 @pytest.fixture
@@ -186,6 +194,28 @@ def test_no_log_in_fails_while_each_provider_restarts(site: Site) -> None:
             wait_for_keycloak(site, [host])
             time.sleep(SEEN_SECONDS)
     assert set(answers) == {known}, f"{answers.count('')} of {len(answers)} failed"
+
+
+@pytest.mark.slow("four minutes", "services")
+def test_people_log_in_soon_after_the_host_of_either_provider_has_died(site: Site) -> None:
+    """A dead host closes no connection, so the other provider must notice its silence."""
+    user = new_user()
+    with browser(site) as client:
+        known = sign_up(client, user)
+    assert known
+    hosts = site.groups["identity"]
+    for host in hosts:
+        watch.wait_for(lambda: apart(site, hosts), pause=1)
+        site.lab.power_cut(host)
+        try:
+            time.sleep(TAKEN_OVER_SECONDS)
+            with logging_in(site, user, pause=1) as answers:
+                time.sleep(DARK_SECONDS)
+        finally:
+            site.lab.power_on(host)
+            wait_for_keycloak(site, [host])
+        assert set(answers) == {known}, f"without {host}, {answers.count('')} of {len(answers)} failed"
+    watch.wait_for(lambda: apart(site, hosts), pause=1)
 
 
 @pytest.mark.slow("three minutes", "services")

@@ -14,6 +14,8 @@ __keycloak_java_options: -XX:TieredStopAtLevel=1 -XX:-UseG1GC -XX:+UseSerialGC
 # Options that are fixed when Keycloak is built. Starts are faster, because they need no build.
 __keycloak_build: [--db=postgres, --health-enabled=true, --metrics-enabled=true, --http-relative-path=/auth]
 __keycloak_config_dir: /etc/keycloak
+# Keycloak reads this file from its folder conf.
+__keycloak_cluster_file: cluster.xml
 __keycloak_listen: {address: 127.0.0.1, port: 8080, management_port: 9000}
 __keycloak_url: "http://{{ __keycloak_listen.address }}:{{ __keycloak_listen.port }}/auth"
 __keycloak_ready: "http://{{ __keycloak_listen.address }}:{{ __keycloak_listen.management_port }}/auth/health/ready"
@@ -37,6 +39,7 @@ __keycloak_files:
     group: keycloak
     mode: "0640"
     secret: true
+  - {src: cluster.xml.j2, dest: "{{ __keycloak_home }}/conf/{{ __keycloak_cluster_file }}"}
   - {src: keycloak.service.j2, dest: /etc/systemd/system/keycloak.service}
 
 # Names are those of Keycloak's RealmRepresentation, times are seconds.
