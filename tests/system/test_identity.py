@@ -19,6 +19,7 @@ SKU = "IDENTITY-1"
 SEEN_SECONDS = 5  # within which app hosts see that it is back
 DARK_SECONDS = 20
 LOG_INS = 12
+HOST_PROXY_PORT = 8443
 # Within which logins work again after a provider's host has died.
 TAKEN_OVER_SECONDS = 25
 
@@ -233,7 +234,9 @@ def test_people_log_in_at_once_after_the_host_of_a_provider_is_back_from_a_power
     host = site.groups["identity"][0]
     site.lab.power_cut(host)
     time.sleep(DARK_SECONDS)
+    kept = site.ask_all(site.groups["edge"], f"ss -Htn state established dst {site.addresses[host]}:{HOST_PROXY_PORT}")
     site.lab.power_on(host)
     wait_for_keycloak(site, [host])
     time.sleep(SEEN_SECONDS)
+    assert set(kept.values()) == {""}
     assert found() == {known}
