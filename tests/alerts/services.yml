@@ -91,3 +91,15 @@ tests:
               summary: "Keycloak on ops2 is cut off from another one (cluster size 1)."
               dashboard: "/d/freehold-monitoring"
               runbook: docs/runbooks/KeycloakSplit.md
+  - name: "KeycloakSplit: not after a host has restarted together with its Prometheus"
+    interval: 30s
+    input_series:
+      - series: 'vendor_cluster_size{job="keycloak", instance="ops1", node="ops1-1"}'
+        values: '2 2'
+      - series: 'vendor_cluster_size{job="keycloak", instance="ops1", node="ops1-2"}'
+        values: '_x3 2x12'
+      - series: 'vendor_cluster_size{job="keycloak", instance="ops2", node="ops2-1"}'
+        values: '2 2 1 2x12'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: KeycloakSplit, exp_alerts: []}
+      - {eval_time: 5m, alertname: KeycloakSplit, exp_alerts: []}
