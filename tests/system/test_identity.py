@@ -11,7 +11,7 @@ import httpx
 import pytest
 
 from freehold.token import TokenError
-from tests.support import keycloak, ledger, watch
+from tests.support import health, keycloak, ledger, watch
 from tests.support.people import browser, log_in, logging_in, new_user, sign_up
 from tests.support.site import PATIENCE_SECONDS, Site
 
@@ -57,6 +57,12 @@ def apart(site: Site, hosts: list[str]) -> list[str]:
     """Return the hosts whose Keycloak is not in one cluster with all others."""
     size = "curl -fs http://127.0.0.1:9000/auth/metrics | sed -n 's/^vendor_cluster_size.* //p'"
     return [f"{host}: {said!r}" for host, said in site.ask_all(hosts, size).items() if said != f"{len(hosts)}.0\n"]
+
+
+def log_ins(site: Site, user: str) -> list[str]:
+    """Log in with several browsers, one after the other, and return whose session each has."""
+    with ExitStack() as stack:
+        return [log_in(stack.enter_context(browser(site)), user) for _ in range(LOG_INS)]
 
 
 @pytest.fixture
@@ -225,12 +231,7 @@ def test_people_log_in_at_once_after_the_host_of_a_provider_is_back_from_a_power
     user = new_user()
     with browser(site) as client:
         known = sign_up(client, user)
-
-    def found() -> set[str]:
-        with ExitStack() as stack:
-            return {log_in(stack.enter_context(browser(site)), user) for _ in range(LOG_INS)}
-
-    assert found() == {known}
+    assert set(log_ins(site, user)) == {known}
     host = site.groups["identity"][0]
     site.lab.power_cut(host)
     time.sleep(DARK_SECONDS)
@@ -239,4 +240,22 @@ def test_people_log_in_at_once_after_the_host_of_a_provider_is_back_from_a_power
     wait_for_keycloak(site, [host])
     time.sleep(SEEN_SECONDS)
     assert set(kept.values()) == {""}
-    assert found() == {known}
+    assert set(log_ins(site, user)) == {known}
+
+
+@pytest.mark.slow("three minutes", "services")
+def test_the_first_log_ins_after_a_failover_of_the_session_store_succeed(site: Site) -> None:
+    """No request has used the connections to the dead host since, so the replicas must have noticed by themselves."""
+    user = new_user()
+    with browser(site) as client:
+        known = sign_up(client, user)
+    assert known
+    assert log_ins(site, user) == [known] * LOG_INS
+    host = min(set(site.groups["valkey"]) - {site.primary()})
+    site.lab.power_cut(host)
+    try:
+        time.sleep(TAKEN_OVER_SECONDS)
+        assert log_ins(site, user) == [known] * LOG_INS
+    finally:
+        site.lab.power_on(host)
+        health.wait_until_whole(site)

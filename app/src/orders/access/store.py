@@ -15,6 +15,7 @@ from typing import Any
 from opentelemetry.trace import SpanKind
 from valkey.asyncio.cluster import ClusterNode, ValkeyCluster
 from valkey.exceptions import AskError, ClusterDownError, ConnectionError, MovedError, ResponseError
+from valkey.exceptions import TimeoutError as ConnectionTimeoutError
 
 from orders.http.errors import UnavailableError
 from orders.settings import Settings
@@ -157,7 +158,8 @@ def _node(client: ValkeyCluster, host: str, port: int) -> ClusterNode:
 async def _first(nodes: Sequence[ClusterNode], commands: Sequence[Command]) -> list[Any]:
     """Return the responses of the first node that belongs to the cluster, or else those of the last one."""
     for node in nodes[:-1]:
-        with suppress(ConnectionError, OSError):
+        # The client reports a timeout for a connection that TCP keepalive has ended.
+        with suppress(ConnectionError, ConnectionTimeoutError, OSError):
             answers = await _talk(node, commands, connect_seconds=SILENT_SECONDS)
             if not isinstance(answers[0], ClusterDownError):
                 return answers

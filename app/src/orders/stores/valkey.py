@@ -1,6 +1,7 @@
 """Connections to Valkey: a client that knows the nodes of a cluster, and a fast connection to one node."""
 
 import asyncio
+import socket
 import ssl
 from bisect import bisect
 from collections import deque
@@ -36,6 +37,9 @@ def new_client(settings: Settings, nodes: str) -> ValkeyCluster:
         ssl_check_hostname=tls,
         socket_connect_timeout=1.0,
         socket_timeout=1.0,
+        # Idle connections to a dead host end after 4 s. Otherwise the first request on each would fail, however late.
+        socket_keepalive=True,
+        socket_keepalive_options={socket.TCP_KEEPIDLE: 2, socket.TCP_KEEPINTVL: 1, socket.TCP_KEEPCNT: 2},
         require_full_coverage=False,
         cluster_error_retry_attempts=1,
         connection_error_retry_attempts=0,
