@@ -46,7 +46,7 @@ groups:
           summary: "OpenBao on {{ $labels.instance }} does not answer ({{ $value }} servers there are ready)."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-service"
           runbook: docs/runbooks/OpenBaoDown.md
-      # Each start of Keycloak has a new series. After a restart of Prometheus, the old one would count for five minutes.
+      # Each start of Keycloak has a new series. A restarted Prometheus would count the old one for five minutes.
       - alert: KeycloakSplit
         expr: >-
           max by (instance, zone) (last_over_time(vendor_cluster_size{job="keycloak"}[1m]))
