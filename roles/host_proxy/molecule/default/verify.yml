@@ -284,10 +284,16 @@
           ansible.builtin.command: "ip address delete {{ host_proxy_replica }}/32 dev lo"
           changed_when: true
 
-        - name: Check that a request fails on this host
+        - name: Check that a request fails on this host, in the same format as at the edge
           ansible.builtin.uri:
             url: "{{ host_proxy_url }}/page"
+            headers: {X-Freehold-Service: echo, X-Request-ID: 'a"b', traceparent: 00-c-d-01}
             status_code: 503
+          register: host_proxy_failed
+          failed_when: >-
+            host_proxy_failed.content_type != 'application/problem+json' or host_proxy_failed.retry_after != '1'
+            or ['status', 'request_id', 'trace_id'] | map('extract', host_proxy_failed.content | from_json) | list
+               != [503, 'a"b', 'c']
 
         - name: Read the counters
           ansible.builtin.command: nft --json list counters table inet verify
