@@ -152,7 +152,7 @@ def test_replicas_come_with_a_load_step_and_go_with_it_and_no_order_fails(site: 
 
 @pytest.mark.slow("three minutes", "scaling")
 def test_another_autoscaler_goes_on_where_the_active_one_ends(site: Site, policy: None) -> None:
-    """What is asked for by hand stands a pause long; the next active one takes back what the load does not ask for."""
+    """A number that was set by hand stays for a window. Then the next active one removes what is not needed."""
     watch.wait_for(lambda: [] if active(site) else ["nobody is active"])
     first = active(site)
     other = next(host for host in site.groups["autoscaler"] if host != first)

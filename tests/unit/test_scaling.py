@@ -10,6 +10,7 @@ import subprocess
 import sys
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from types import ModuleType
 from typing import Any
@@ -746,6 +747,7 @@ class Around:
         self.recorded: list[int] = []
         self.away: list[list[str]] = []
         self.etcd = self.prometheus = True
+        self.needed = 0
 
     def keep(self) -> bool:
         """Hold the lease."""
@@ -773,8 +775,9 @@ class Around:
         """Answer a query."""
         if not self.prometheus:
             raise autoscaler.UnknownError
-        there = query == autoscaler.PRESENT and self.present
-        return [{"metric": {"tier": "app"}, "value": [0, str(self.present)]}] if there else []
+        number = {autoscaler.PRESENT: self.present, autoscaler.TARGETS: self.needed}.get(query)
+        labels = {"__name__": "freehold:hosts_target", "tier": "app"}
+        return [{"metric": labels, "value": [0, str(number)]}] if number else []
 
     def agreed(self, _query: str, _label: str) -> set[str]:
         """Name dead hosts."""
@@ -783,7 +786,7 @@ class Around:
 
 def told_of_hosts(around: Around, *, dry_run: bool = False) -> dict[str, Any]:
     """Return what an autoscaler tells of hosts after a round."""
-    pace = {"step": 1, "pause_seconds": 0}
+    pace = {"window_seconds": 600, "step": 1, "pause_seconds": 0}
     policy = {"name": "app", "min": 2, "max": 4, "up": pace, "down": pace}
     config = {"host": "ops1", "dry_run": dry_run, "policies": [], "host_policies": [policy]}
     with pytest.MonkeyPatch.context() as patch:
@@ -794,6 +797,26 @@ def told_of_hosts(around: Around, *, dry_run: bool = False) -> dict[str, Any]:
     one.round()
     found: dict[str, Any] = one.hosts()
     return found
+
+
+@pytest.mark.parametrize(
+    ("by", "age", "needed", "recorded"),
+    [
+        pytest.param("ada", 590, 2, [], id="an operator's number stays"),
+        pytest.param("ada", 600, 2, [2], id="until the window has passed"),
+        pytest.param("ada", 1, 4, [4], id="more are still added at once"),
+        pytest.param("autoscaler on ops2", 1, 2, [2], id="an autoscaler's number stays only for the pause"),
+    ],
+)
+def test_the_window_starts_again_when_an_operator_sets_a_number(
+    by: str, age: int, needed: int, recorded: list[int]
+) -> None:
+    """Before a rush, the load has been low for a whole window already."""
+    around = Around(3, 3, [])
+    around.entries["app"] |= {"by": by, "at": (datetime.now(UTC) - timedelta(seconds=age)).isoformat()}
+    around.needed = needed
+    told_of_hosts(around)
+    assert around.recorded == recorded
 
 
 def test_an_autoscaler_tells_how_many_hosts_there_are_to_be_and_which_are_dead() -> None:

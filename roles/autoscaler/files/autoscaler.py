@@ -48,6 +48,8 @@ METRICS = "freehold:scaling_ratio"
 DEAD = f"freehold:host_dead and (time() - timestamp(freehold:host_dead) < {FRESH_SECONDS})"
 PRESENT = "freehold:hosts_present"
 BOUNDS = "the policy's limits"
+# How the record names an autoscaler, before the name of its host.
+AUTHOR = "autoscaler on "
 LOGGER = logging.getLogger("autoscaler")
 
 
@@ -61,6 +63,7 @@ class Behaviour:
 
     step: int
     pause_seconds: float
+    window_seconds: float = 0
 
 
 @dataclass(frozen=True)
@@ -72,13 +75,19 @@ class Policy:
     up: Behaviour
     down: Behaviour
 
-    def next(self, count: int, target: float, since_seconds: float) -> int:
-        """Return the next number, if there have been `count` for `since_seconds` and `target` are needed."""
+    def next(self, count: int, target: float, since_seconds: float, *, by_hand: bool = False) -> int:
+        """Return the next number, if there have been `count` for `since_seconds` and `target` are needed.
+
+        A number that was set `by_hand` is not lowered for a whole window. Prometheus applies the window only to the
+        load, which is still low when an operator prepares for a rush.
+        """
         inside = min(max(count, self.least), self.most)
         if inside != count:
             return inside
         wanted = min(max(round(target), self.least), self.most)
         behaviour = self.up if wanted > count else self.down
+        if by_hand and wanted < count and since_seconds < behaviour.window_seconds:
+            return count
         if wanted == count or since_seconds < behaviour.pause_seconds:
             return count
         return min(wanted, count + behaviour.step) if wanted > count else max(wanted, count - behaviour.step)
@@ -189,7 +198,10 @@ class Autoscaler:
             Subject(kind, policy["name"]): Policy(
                 policy["min"],
                 policy["max"],
-                *(Behaviour(policy[way]["step"], policy[way]["pause_seconds"]) for way in ("up", "down")),
+                *(
+                    Behaviour(pace["step"], pace["pause_seconds"], pace["window_seconds"])
+                    for pace in (policy["up"], policy["down"])
+                ),
             )
             for kind, policies in (("service", config["policies"]), ("tier", config["host_policies"]))
             for policy in policies
@@ -256,7 +268,8 @@ class Autoscaler:
                 continue
             count, target = self.recorded[subject], asked.get(subject)
             # The limits apply even if Prometheus has no result for it.
-            wanted = policy.next(count, count if target is None else target, _age(entries[subject]))
+            by_hand = not entries[subject].get("by", AUTHOR).startswith(AUTHOR)
+            wanted = policy.next(count, count if target is None else target, _age(entries[subject]), by_hand=by_hand)
             if wanted != count:
                 self._change(subject, count, wanted)
         return dead
@@ -273,7 +286,7 @@ class Autoscaler:
         """If there is no record yet, record the current number of hosts. With a smaller one, hosts would be removed."""
         count = min(max(present.get(tier.name, 0), policy.least), policy.most)
         if present.get(tier.name) and not self.config["dry_run"]:
-            by, reason = f"autoscaler on {self.config['host']}", "the current number of hosts"
+            by, reason = AUTHOR + self.config["host"], "the current number of hosts"
             self.record.scale(tier.name, count, by=by, reason=reason, seen=0, folder=tier.folder)
             LOGGER.info(json.dumps({"event": "begin", tier.kind: tier.name, "hosts": count}))
 
@@ -285,7 +298,7 @@ class Autoscaler:
         if self.config["dry_run"]:
             self._say(subject, json.dumps(said | {"event": "would scale"}))
             return
-        by = f"autoscaler on {self.config['host']}"
+        by = AUTHOR + self.config["host"]
         seen = self._seen[subject]
         if self.record.scale(subject.name, wanted, by=by, reason=reason, seen=seen, folder=subject.folder):
             LOGGER.info(json.dumps(said))
