@@ -120,7 +120,10 @@ PARTS: dict[str, Part] = {
     "scaling": Part(
         "replicas and app hosts that follow the load", _in_lab("scaling", "tests/system", "tests/operations")
     ),
-    "hosts": Part("app hosts that are added, removed, lost and replaced", _in_lab("hosts", "tests/operations")),
+    "hosts": Part("app hosts that are added, removed and lost", _in_lab("hosts", "tests/operations")),
+    "hosts-replaced": Part(
+        "dead app hosts that the autoscaler replaces", _in_lab("hosts-replaced", "tests/operations")
+    ),
     "stores": Part("hosts that are added to and removed from the stores", _in_lab("stores", "tests/operations")),
     "buckets": Part(
         "buckets with quotas, a power cut and a lost disk", _in_lab("buckets", "tests/system", layout="three")

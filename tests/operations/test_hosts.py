@@ -430,7 +430,7 @@ def test_read_replicas_follow_what_is_read(site: Site) -> None:
     assert not reads.failed, reads.failed[:5]
 
 
-@pytest.mark.slow("eight minutes", "hosts")
+@pytest.mark.slow("up to 25 minutes", "hosts-replaced")
 def test_a_dead_app_host_is_replaced(site: Site) -> None:
     """A dead added host is removed completely and replaced; a dead declared one has a substitute until it is back."""
     declared = {host.name for host in site.lab.hosts()}
