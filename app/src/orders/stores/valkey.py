@@ -3,7 +3,6 @@
 import asyncio
 import socket
 import ssl
-from bisect import bisect
 from collections import deque
 from collections.abc import Sequence
 from contextlib import suppress
@@ -11,10 +10,9 @@ from typing import Any, cast
 
 import libvalkey
 from valkey.asyncio.cluster import ClusterNode, ValkeyCluster
-from valkey.crc import key_slot
 from valkey.exceptions import ValkeyError
 
-from orders.settings import Address, Settings
+from orders.settings import Settings
 from orders.telemetry.tracing import Attributes
 
 Command = tuple[str | bytes | int, ...]
@@ -50,26 +48,6 @@ async def close_client(client: ValkeyCluster) -> None:
     """Close a client. If a node does not confirm the end of a connection, the event loop closes it later."""
     with suppress(ValkeyError):
         await client.aclose()
-
-
-class Layout:
-    """Which node has which keys."""
-
-    def __init__(self, slots: Sequence[Any] = (), asked: str = "") -> None:
-        """Take the response of the host `asked` to CLUSTER SLOTS. A node may leave out its own host."""
-        self._ranges = sorted(
-            (first, last, [Address(host.decode() if host else asked, port) for host, port, *_ in nodes])
-            for first, last, *nodes in slots
-        )
-        self._firsts = [first for first, _, _ in self._ranges]
-        self.primaries = {nodes[0] for _, _, nodes in self._ranges}
-        self.nodes = {node for _, _, nodes in self._ranges for node in nodes}
-
-    def primary(self, key: str) -> Address | None:
-        """Return the node that has a key, or None if no node has its slot."""
-        slot = key_slot(key.encode())
-        place = bisect(self._firsts, slot) - 1
-        return self._ranges[place][2][0] if place >= 0 and slot <= self._ranges[place][1] else None
 
 
 class _Call:
