@@ -5,80 +5,49 @@ fail.
 """
 
 import asyncio
-import logging
-import random
-from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from typing import Any
 
+import libvalkey
 from opentelemetry.trace import SpanKind
-from valkey.asyncio.cluster import ClusterNode, ValkeyCluster
-from valkey.exceptions import AskError, ClusterDownError, ConnectionError, MovedError, ResponseError
-from valkey.exceptions import TimeoutError as ConnectionTimeoutError
 
 from orders.http.errors import UnavailableError
-from orders.settings import Settings
-from orders.stores.valkey import PREFIX, VALKEY, Command, close_client, new_client
+from orders.settings import Address, Settings
+from orders.stores.valkey import PREFIX, VALKEY, Command, Pipe
+from orders.stores.valkey_cluster import Cluster
 from orders.telemetry import metrics
 from orders.telemetry.tracing import span
 
-_LOG = logging.getLogger(__name__)
 _COPIED, _ALONE = (metrics.SESSION_WRITES.labels(copies) for copies in ("copied", "alone"))
 
 DEADLINE_SECONDS = 0.75
-WRITE_SECONDS = 1.0
+WRITE_SECONDS = 1.0  # without the wait for a replica
 WAIT_MS = 100
 REST_SECONDS = 0.5
-CONNECT_SECONDS = 2.0
 # If a node does not accept a connection in this time, its host may have failed. Other nodes know who replaces it.
 SILENT_SECONDS = 0.2
-MOST_CALLS = 32  # concurrent calls to a node
+MOST_CALLS = 256  # concurrent calls on a connection
+# Waiting for a replica blocks a connection, so reads have their own.
+_READS, _WRITES = _LANES = range(2)
 
 
 class Store:
-    """A client of the cluster. All commands of a call use the same connection."""
+    """A client of the cluster, with two connections to each primary."""
 
     def __init__(self, settings: Settings) -> None:
-        self._settings = settings
-        self._client: ValkeyCluster | None = None
-        self._connecting: asyncio.Task[None] | None = None
-        self._resting: dict[str, float] = {}
-        self._calls: Counter[str] = Counter()
+        self._cluster = Cluster(
+            settings, "valkey_session_nodes", title="The session store", rest_seconds=REST_SECONDS, lanes=len(_LANES)
+        )
+        self._waits: dict[Pipe, asyncio.Future[list[Any]]] = {}
 
     def start(self) -> None:
         """Start connecting, and return at once."""
-        if self._connecting is None or self._connecting.done():
-            self._connecting = asyncio.create_task(self._connect())
+        self._cluster.refresh()
 
     async def stop(self) -> None:
         """Close the connections."""
-        if self._connecting:
-            self._connecting.cancel()
-            with suppress(asyncio.CancelledError):
-                await self._connecting
-        if self._client:
-            await close_client(self._client)
-
-    async def _connect(self) -> None:
-        while True:
-            client = None
-            try:
-                client = new_client(self._settings, "valkey_session_nodes")
-                async with asyncio.timeout(CONNECT_SECONDS):
-                    await client.initialize()
-                break
-            except Exception as error:  # noqa: BLE001  (try again after any error)
-                _LOG.warning("The session store is unavailable: %r", error)
-                if client:
-                    await close_client(client)
-                await asyncio.sleep(REST_SECONDS)
-        former, self._client = self._client, client
-        self._resting.clear()
-        # Let the last calls of the previous client finish. This also limits how often the layout is read.
-        await asyncio.sleep(2 * WRITE_SECONDS)
-        if former:
-            await close_client(former)
+        self._cluster.close()
 
     async def read(self, key: str, *commands: Command) -> list[Any]:
         """Run commands on a key, and return their responses. A command is its name, and the arguments after the key.
@@ -86,7 +55,7 @@ class Store:
         Raises:
             UnavailableError: the store does not respond in time.
         """
-        return await self._ask(key, [(name, PREFIX + key, *rest) for name, *rest in commands], DEADLINE_SECONDS)
+        return await self._ask(key, commands, _READS, DEADLINE_SECONDS)
 
     async def write(self, key: str, *commands: Command) -> list[Any]:
         """Run commands on a key, wait until a replica has the changes, and return the responses.
@@ -96,103 +65,94 @@ class Store:
         Raises:
             UnavailableError: the store does not respond in time. It may have made the changes.
         """
-        asked = [(name, PREFIX + key, *rest) for name, *rest in commands]
-        # WAIT must use the connection of the write. The cluster client would send it to other nodes.
-        *answers, copies = await self._ask(key, [*asked, ("WAIT", 1, WAIT_MS)], WRITE_SECONDS)
-        (_COPIED if copies else _ALONE).inc()
-        return answers
+        return await self._ask(key, commands, _WRITES, WRITE_SECONDS)
 
-    async def _ask(self, key: str, commands: Sequence[Command], seconds: float) -> list[Any]:
-        client, node = self._client, None
+    async def _ask(self, key: str, commands: Sequence[Command], lane: int, seconds: float) -> list[Any]:
+        node = self._cluster.primary(key)
+        if node is None or self._cluster.rests(node):
+            raise UnavailableError("The session store is unavailable.")
+        call = _Call(self._cluster, [(name, PREFIX + key, *rest) for name, *rest in commands], lane, seconds)
         try:
-            if client is None:
-                raise UnavailableError("The session store is unavailable.")
-            node = client.get_node_from_key(PREFIX + key)
-            if node is None or self._calls[node.name] >= MOST_CALLS or self._rests(node.name):
-                raise UnavailableError("The session store does not respond.")
-            self._calls[node.name] += 1
-            try:
-                with span(str(commands[0][0]), SpanKind.CLIENT, VALKEY):
-                    async with asyncio.timeout(seconds):
-                        return await self._answers(client, node, commands)
-            finally:
-                self._calls[node.name] -= 1
+            with span(str(commands[0][0]), SpanKind.CLIENT, VALKEY):
+                pipe, answers = await call.run(node)
+                if lane == _WRITES:
+                    (copies,) = await asyncio.shield(self._copies(pipe))
+                    (_COPIED if copies else _ALONE).inc()
+                return answers
         except UnavailableError:
-            self.start()  # another node may serve this key: read the layout again
             raise
         except Exception as error:
-            if node is not None and isinstance(error, TimeoutError):
-                self._resting[node.name] = asyncio.get_running_loop().time() + REST_SECONDS
-            self.start()
+            if isinstance(error, TimeoutError):
+                self._cluster.rest(node)
+            self._cluster.refresh()  # another node may serve this key
             raise UnavailableError("The session store does not respond.") from error
 
-    def _rests(self, node: str) -> bool:
-        return asyncio.get_running_loop().time() < self._resting.get(node, 0.0)
+    def _copies(self, pipe: Pipe) -> asyncio.Future[list[Any]]:
+        """Return a future with the number of replicas that have all answered writes of a connection.
 
-    async def _answers(self, client: ValkeyCluster, node: ClusterNode, commands: Sequence[Command]) -> list[Any]:
-        # Try the same node twice, because the pooled connection may have been closed long ago. If the node has left the
-        # cluster, any other node knows which one has the key.
-        others = [other for other in client.get_nodes() if other.name != node.name]
-        answers = await _first([node, node, *random.sample(others, len(others))], commands)
-        # The key is on another node (MovedError is an AskError), or its slot is being moved there.
-        if isinstance(answers[0], AskError):
-            moved = isinstance(answers[0], MovedError)
-            if moved:
-                self.start()
-            answers = await _talk(_node(client, *answers[0].node_addr), commands, asking=not moved)
-        for answer in answers:
-            if isinstance(answer, Exception):
-                raise answer
-        return answers
+        Responses come in order, so a WAIT without a response covers all these writes, and they share it. With one WAIT
+        each, ten writes would take a second while the replica is down.
+        """
+        wait = self._waits.get(pipe)
+        if wait is None or wait.done():
+            self._waits = {other: each for other, each in self._waits.items() if not each.done()}
+            wait = self._waits[pipe] = pipe.ask([("WAIT", 1, WAIT_MS)], DEADLINE_SECONDS)
+        return wait
 
 
-def _node(client: ValkeyCluster, host: str, port: int) -> ClusterNode:
-    """Return a node of the cluster. It may be newer than the layout that the client knows."""
-    nodes = client.nodes_manager.nodes_cache
-    name = f"{host}:{port}"
-    if name not in nodes:
-        nodes[name] = ClusterNode(host, port, **client.nodes_manager.connection_kwargs)
-    return nodes[name]
+class _Call:
+    """Commands on one key, which follow it to its node until their deadline."""
 
+    def __init__(self, cluster: Cluster, commands: Sequence[Command], lane: int, seconds: float) -> None:
+        self._cluster = cluster
+        self._commands = commands
+        self._lane = lane
+        self._until = asyncio.get_running_loop().time() + seconds
 
-async def _first(nodes: Sequence[ClusterNode], commands: Sequence[Command]) -> list[Any]:
-    """Return the responses of the first node that belongs to the cluster, or else those of the last one."""
-    for node in nodes[:-1]:
-        # The client reports a timeout for a connection that TCP keepalive has ended.
-        with suppress(ConnectionError, ConnectionTimeoutError, OSError):
-            answers = await _talk(node, commands, connect_seconds=SILENT_SECONDS)
-            if not isinstance(answers[0], ClusterDownError):
-                return answers
-    return await _talk(nodes[-1], commands)
-
-
-async def _talk(
-    node: ClusterNode, commands: Sequence[Command], *, asking: bool = False, connect_seconds: float | None = None
-) -> list[Any]:
-    """Send all commands at once over one connection, and return the responses. An error response is returned too.
-
-    With `asking`, the commands are for a slot that is being moved to this node.
-
-    Raises:
-        TimeoutError: there was no connection within `connect_seconds`. Nothing was sent.
-    """
-    if asking:
-        return (await _talk(node, [each for command in commands for each in (("ASKING",), command)]))[1::2]
-    connection = node.acquire_connection()
-    answers: list[Any] = []
-    try:
-        async with asyncio.timeout(connect_seconds):
-            await connection.connect()  # type: ignore[no-untyped-call]
-        await connection.send_packed_command(connection.pack_commands(commands), False)
-        for _ in commands:
+    async def run(self, expected: Address) -> tuple[Pipe, list[Any]]:
+        """Return the connection that has run the commands, and their responses."""
+        for node in self._candidates(expected):
+            seconds = min(SILENT_SECONDS, self._left())
             try:
-                answers.append(await connection.read_response())
-            except ResponseError as error:
-                answers.append(error)
-    except BaseException:
-        # The next user of the connection must not read the responses to this call.
-        await connection.disconnect(nowait=True)
-        raise
-    finally:
-        node._free.append(connection)  # as ClusterNode does itself
-    return answers
+                pipe = await self._cluster.pipe(node, seconds, self._lane)
+            except OSError:
+                self._cluster.refresh()
+                continue
+            try:
+                # A timeout is not retried, because the node may still run the commands.
+                with suppress(ConnectionError):
+                    return pipe, await self._send(pipe, self._commands)
+            except libvalkey.ReplyError as error:
+                kind, *words = str(error).split()
+                if kind in {"MOVED", "ASK"}:
+                    host, _, port = words[1].rpartition(":")
+                    return await self._follow(Address(host or node.host, int(port)), is_moving=kind == "ASK")
+                if kind != "CLUSTERDOWN":
+                    raise
+        raise ConnectionError("no node of the cluster responds")
+
+    def _candidates(self, expected: Address) -> Iterator[Address]:
+        # Twice, because a restart may have ended the connection. If the node has left, the others know who has the key.
+        yield from (expected, expected)
+        yield from (node for node in self._cluster.nodes() if node != expected)
+
+    async def _follow(self, node: Address, *, is_moving: bool) -> tuple[Pipe, list[Any]]:
+        """Run the commands on the node that has their slot, or to which the slot is being moved."""
+        if not is_moving:
+            self._cluster.refresh()
+        pipe = await self._cluster.pipe(node, self._left(), self._lane)
+        if not is_moving:
+            return pipe, await self._send(pipe, self._commands)
+        answers = await self._send(pipe, [each for command in self._commands for each in (("ASKING",), command)])
+        return pipe, answers[1::2]
+
+    def _send(self, pipe: Pipe, commands: Sequence[Command]) -> asyncio.Future[list[Any]]:
+        if pipe.calls >= MOST_CALLS:
+            raise UnavailableError("The session store is busy.")
+        return pipe.ask(commands, self._left())
+
+    def _left(self) -> float:
+        seconds = self._until - asyncio.get_running_loop().time()
+        if seconds <= 0:
+            raise TimeoutError("no response in time")
+        return seconds

@@ -5,7 +5,6 @@ Reads go to a replica, or to the primary if no replica responds. Writes go to th
 
 import asyncio
 import os
-import select
 import socket
 import sys
 import time
@@ -21,6 +20,7 @@ from psycopg.rows import Row
 from psycopg_pool import AsyncConnectionPool, PoolTimeout
 
 from orders.settings import Settings
+from orders.stores.sockets import has_input
 from orders.telemetry import metrics
 from orders.telemetry.tracing import Attributes, sampled, span
 
@@ -37,12 +37,6 @@ CONNECTION_SECONDS = 120.0
 
 # If PgBouncer keeps a client's prepared statements for all server connections, it gives them names of its own.
 _IS_RENAMED = "SELECT FROM pg_prepared_statements WHERE statement = current_query() AND name LIKE 'PGBOUNCER%'"
-
-
-def _has_input(connection: AsyncConnection) -> bool:
-    poller = select.poll()
-    poller.register(connection.fileno(), select.POLLIN)
-    return bool(poller.poll(0))
 
 
 def _sever(connection: AsyncConnection) -> None:
@@ -62,7 +56,7 @@ def deadline(connection: AsyncConnection, seconds: float) -> Iterator[None]:
 
     def look() -> None:
         nonlocal timer
-        if not connection.closed and _has_input(connection):
+        if not connection.closed and has_input(connection.fileno()):
             timer = loop.call_later(READ_SECONDS, look)
         else:
             _sever(connection)
@@ -89,7 +83,7 @@ async def allow_preparing(connection: AsyncConnection) -> None:
 
 async def _is_open(connection: AsyncConnection) -> bool:
     """Return whether an idle connection is still open. Its socket becomes readable when the other end closes it."""
-    return not _has_input(connection)
+    return not has_input(connection.fileno())
 
 
 async def _responds(connection: AsyncConnection) -> bool:

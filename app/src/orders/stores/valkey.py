@@ -1,18 +1,15 @@
-"""Connections to Valkey: a client that knows the nodes of a cluster, and a fast connection to one node."""
+"""A connection to one Valkey node, which all calls of a process share."""
 
 import asyncio
 import socket
 import ssl
 from collections import deque
 from collections.abc import Sequence
-from contextlib import suppress
 from typing import Any, cast
 
 import libvalkey
-from valkey.asyncio.cluster import ClusterNode, ValkeyCluster
-from valkey.exceptions import ValkeyError
 
-from orders.settings import Settings
+from orders.stores.sockets import has_input
 from orders.telemetry.tracing import Attributes
 
 Command = tuple[str | bytes | int, ...]
@@ -21,33 +18,9 @@ PREFIX = "orders:"  # of every key
 VALKEY: Attributes = {"db.system.name": "valkey"}
 # After this silence, the connection is considered dead.
 SILENCE_SECONDS = 1.0
-
-
-def new_client(settings: Settings, nodes: str) -> ValkeyCluster:
-    """Return a client, not connected yet, of the cluster in the setting `nodes`."""
-    tls = bool(settings.ca_file)
-    return ValkeyCluster(
-        startup_nodes=[ClusterNode(*node) for node in settings.addresses(nodes)],
-        username=settings.valkey_user,
-        password=settings.secret("orders_valkey_password"),
-        ssl=tls,
-        ssl_ca_certs=settings.ca_file if tls else None,
-        ssl_check_hostname=tls,
-        socket_connect_timeout=1.0,
-        socket_timeout=1.0,
-        # Idle connections to a dead host end after 4 s. Otherwise the first request on each would fail, however late.
-        socket_keepalive=True,
-        socket_keepalive_options={socket.TCP_KEEPIDLE: 2, socket.TCP_KEEPINTVL: 1, socket.TCP_KEEPCNT: 2},
-        require_full_coverage=False,
-        cluster_error_retry_attempts=1,
-        connection_error_retry_attempts=0,
-    )
-
-
-async def close_client(client: ValkeyCluster) -> None:
-    """Close a client. If a node does not confirm the end of a connection, the event loop closes it later."""
-    with suppress(ValkeyError):
-        await client.aclose()
+READ_SECONDS = 0.005  # to read responses that are waiting at a deadline
+# Idle connections to a dead host end after 4 s. Otherwise the first call on each would fail, however late.
+_KEEPALIVE = {socket.TCP_KEEPIDLE: 2, socket.TCP_KEEPINTVL: 1, socket.TCP_KEEPCNT: 2}
 
 
 class _Call:
@@ -74,9 +47,11 @@ class Pipe(asyncio.Protocol):
         self._loop = asyncio.get_running_loop()
         self._reader = libvalkey.Reader()
         self._transport: asyncio.Transport | None = None
+        self._descriptor = -1
         self._calls: deque[_Call] = deque()
         self._unsent: list[bytes] = []
         self._timer: asyncio.TimerHandle | None = None
+        self._timer_at = 0.0
 
     @classmethod
     async def connect(
@@ -120,8 +95,7 @@ class Pipe(asyncio.Protocol):
         if not self._unsent:
             self._loop.call_soon(self._send)
         self._unsent += [libvalkey.pack_command(command) for command in commands]
-        if self._timer is None:
-            self._timer = self._loop.call_at(now + seconds, self._look)
+        self._look_by(now + seconds)
         return future
 
     def close(self) -> None:
@@ -142,30 +116,41 @@ class Pipe(asyncio.Protocol):
         if self._transport is not None:
             self._transport.write(b"".join(unsent))
 
+    def _look_by(self, moment: float) -> None:
+        """Check the deadlines at this time, unless an earlier check is planned."""
+        if self._timer is not None:
+            if self._timer_at <= moment:
+                return
+            self._timer.cancel()
+        self._timer, self._timer_at = self._loop.call_at(moment, self._look), moment
+
     def _look(self) -> None:
         """Let overdue calls fail. Their responses are still read later, so the connection stays usable."""
         self._timer = None
-        now = self._loop.time()
-        if self._calls and now >= self._calls[0].asked_at + SILENCE_SECONDS:
-            self.close()
+        if not self._calls:
             return
-        next_look = 0.0
+        now, silent_at = self._loop.time(), self._calls[0].asked_at + SILENCE_SECONDS
+        if has_input(self._descriptor):  # this process is late, not the node
+            self._look_by(now + READ_SECONDS)
+            return
         for call in self._calls:
-            if call.future.done():
-                continue
-            if now < call.until:
-                next_look = call.until
-                break
-            call.future.set_exception(TimeoutError("no response in time"))
-        if self._calls:
-            silent_at = self._calls[0].asked_at + SILENCE_SECONDS
-            self._timer = self._loop.call_at(min(next_look or silent_at, silent_at), self._look)
+            if now >= min(call.until, silent_at) and not call.future.done():
+                call.future.set_exception(TimeoutError("no response in time"))
+        if now >= silent_at:
+            self.close()
+        else:
+            self._look_by(min([silent_at, *(call.until for call in self._calls if not call.future.done())]))
 
     # Called by the event loop
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        """Store the transport."""
+        """Store the transport, and turn on TCP keepalive."""
         self._transport = cast(asyncio.Transport, transport)
+        raw = transport.get_extra_info("socket")
+        raw.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+        for option, value in _KEEPALIVE.items():
+            raw.setsockopt(socket.IPPROTO_TCP, option, value)
+        self._descriptor = raw.fileno()
 
     def connection_lost(self, _error: Exception | None) -> None:
         """Close the connection."""
