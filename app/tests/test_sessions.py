@@ -594,6 +594,24 @@ def test_roles_that_change_and_sessions_that_end_at_the_identity_provider_do_so_
         wait_until(lambda: browser.status() == 401, "the session's end")
 
 
+def test_a_session_survives_a_check_that_the_identity_provider_answers_late(
+    platform: Platform, visitor: Visitor
+) -> None:
+    """The provider uses up the refresh token even if nobody waits for its answer."""
+    with instance(platform, 8120, ORDERS_SESSION_CHECK_SECONDS="1") as api:
+        browser = visitor.at(api)
+        browser.log_in("anna")
+        with frozen(platform.keycloak):
+            for _ in range(8):
+                assert browser.status() == 200
+                time.sleep(KNOWN_SECONDS)
+        until = time.monotonic() + START_SECONDS
+        while api.metric('orders_session_checks_total{outcome="checked"}') < 3:
+            assert browser.status() == 200
+            assert time.monotonic() < until
+            time.sleep(0.1)
+
+
 def test_replicas_that_check_one_session_at_once_do_not_end_it(platform: Platform, visitor: Visitor) -> None:
     settings = {"ORDERS_SESSION_CHECK_SECONDS": "1"}
     with instance(platform, 8120, **settings) as one, instance(platform, 8121, **settings) as other:

@@ -14,6 +14,8 @@ _LOG = logging.getLogger(__name__)
 ANSWER_SECONDS = 4.0
 # A code works only once, so giving up fails the login. The edge waits eight seconds for that request.
 CODE_SECONDS = 7.0
+# A refresh token also works only once, so giving up ends the session. No request waits for it.
+REFRESH_SECONDS = 20.0
 
 
 class GrantEndedError(Exception):
@@ -97,7 +99,9 @@ class Provider:
             UnavailableError: the identity provider does not respond.
         """
         return _GRANTED.decode(
-            await self._post(self._browsers.token_url, grant_type="refresh_token", refresh_token=refresh_token)
+            await self._post(
+                self._browsers.token_url, REFRESH_SECONDS, grant_type="refresh_token", refresh_token=refresh_token
+            )
         )
 
     async def end(self, refresh_token: str) -> None:

@@ -41,7 +41,8 @@ KNOWN_SECONDS = 1.0
 MOST_KNOWN = 4096
 EXTENDED_BY = 0.1  # share of the idle time that must pass before the lifetime of a session in use is extended
 CHECK_AGAIN_SECONDS = 30  # after a failed check, or while another replica checks
-MOST_TASKS = 16
+# Checks leave room for other tasks, so that sessions are still extended while the identity provider hangs.
+MOST_TASKS, MOST_CHECKS = 32, 16
 END_SECONDS = 1.0  # how long a logout waits for the identity provider
 KEEP_ATTEMPTS = 5
 
@@ -63,7 +64,6 @@ class Sessions:
         self._store = store
         self._provider = provider
         self._tokens = tokens
-        self._again = min(CHECK_AGAIN_SECONDS, browsers.check_seconds)
         self._known: OrderedDict[bytes, _Known] = OrderedDict()
         self._tasks: set[asyncio.Task[None]] = set()
 
@@ -118,18 +118,18 @@ class Sessions:
             return None
         lifetime = self._lifetime(session, now)
         if left < lifetime - EXTENDED_BY * self._browsers.idle_seconds:
-            self._begin(self._extend(key, lifetime))
+            self._begin(self._extend(key, lifetime), MOST_TASKS)
         if session.checked_at + self._browsers.check_seconds <= now:
-            self._begin(self._check(key))
+            self._begin(self._check(key), MOST_CHECKS)
         return session
 
     def _lifetime(self, session: Session, now: float) -> int:
         # Rounded up, so that the store never deletes a session too early. Loading a session also checks its end.
         return max(1, min(self._browsers.idle_seconds, math.ceil(session.ends_at - now)))
 
-    def _begin(self, work: Coroutine[Any, Any, None]) -> None:
+    def _begin(self, work: Coroutine[Any, Any, None], limit: int) -> None:
         """Start a background task, unless too many are running. A later request then starts it."""
-        if len(self._tasks) >= MOST_TASKS:
+        if len(self._tasks) >= limit:
             work.close()
             return
         self._task(work)
@@ -229,11 +229,17 @@ class Sessions:
             _PROVIDER_ENDED.inc()
 
     async def _check(self, key: str) -> None:
-        """Ask the identity provider whether a session is still valid, and for its current roles."""
+        """Check a session, unless a check of it is running or has just ended."""
         # A refresh token works only once, so only one replica may use it. After a failure, all of them wait.
-        (claimed,) = await self._store.write(f"check:{key}", ("SET", b"", "NX", "EX", self._again))
+        (claimed,) = await self._store.write(f"check:{key}", ("SET", b"", "NX", "EX", CHECK_AGAIN_SECONDS))
         if claimed is None:
             return
+        await self._refresh(key)
+        if self._browsers.check_seconds < CHECK_AGAIN_SECONDS:
+            await self._store.write(f"check:{key}", ("EXPIRE", self._browsers.check_seconds, "LT"))
+
+    async def _refresh(self, key: str) -> None:
+        """Ask the identity provider whether a session is still valid, and for its current roles."""
         (content,) = await self._store.read(_name(key), ("GET",))
         session = _DECODER.decode(content) if content is not None else None
         if session is None or session.checked_at + self._browsers.check_seconds > time.time():
@@ -243,8 +249,9 @@ class Sessions:
             caller, roles = await self._tokens.verify_granted(granting.access_token)
         except GrantEndedError:
             caller = None
-        except (UnavailableError, UnauthorizedError):
+        except (UnavailableError, UnauthorizedError) as error:
             _CHECK_FAILED.inc()
+            _LOG.warning("The check of a session failed: %s", type(error.__cause__ or error).__name__)
             return
         if caller is None or caller.subject != session.subject:
             _CHECK_ENDED.inc()
