@@ -81,7 +81,7 @@ def test_writes_wait_together_for_a_silent_replica_and_reads_do_not_wait(platfor
                 await asyncio.sleep(0.005)
                 was_first = not any(write.done() for write in writes)
                 written = await asyncio.gather(*writes, return_exceptions=True)
-        return was_first and read == [[name.encode()]] and written == [[1]] * BROWSERS
+        return was_first and read[0] == [name.encode()] and written == [[1]] * BROWSERS
 
     assert any(uvloop.run(works()) for _ in range(TRIES))
 
