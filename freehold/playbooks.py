@@ -19,6 +19,8 @@ from freehold.errors import UserError, WrongValueError
 from freehold.progress import CommandError, Phase
 
 TASK = re.compile(r"^(?:TASK|RUNNING HANDLER) \[(.*)\] \**$")
+# The heading above comes only with a task's first result. This line comes at its start, also if it is then skipped.
+STARTED = re.compile(r"^ \[started (?:TASK|HANDLER): (.*) on \S+\]$")
 FAILURE = re.compile(r"^(?:fatal|failed): \[([^]]+?)(?: -> [^]]+)?\].*=> ?(.*)$")
 RECAP = re.compile(r"^(\S+) +: ok=(\d+) +changed=(\d+) +unreachable=(\d+) +failed=(\d+) +skipped=(\d+)")
 # Lines about other playbooks and operators.
@@ -64,15 +66,19 @@ class _Output:
     tasks: int = 0
     hosts: dict[str, HostRecap] = field(default_factory=dict)
     failures: dict[str, list[str]] = field(default_factory=dict)
+    _task: str = ""
     _host: str = ""
     _block: list[str] = field(default_factory=list)
 
     def __call__(self, line: str) -> None:
         """Take one line."""
-        if self._host and not line.startswith(" "):
+        started = STARTED.match(line)
+        if self._host and (started or not line.startswith(" ")):
             self._end_of_failure()
-        if task := TASK.match(line):
-            self.tasks += 1
+        if started:
+            self.phase.text = started[1]
+        elif task := TASK.match(line):
+            self.tasks, self._task = self.tasks + 1, task[1]
             self.phase.step(task[1])
         elif failure := FAILURE.match(line):
             self._host, self._block = failure[1], [failure[2]]
@@ -87,7 +93,7 @@ class _Output:
         result = yaml.safe_load("\n".join(self._block)) or {}
         parts = [str(result.get(key, "")).strip() for key in ("msg", "stderr")] if isinstance(result, dict) else []
         text = "\n".join(part for part in parts if part) or "\n".join(self._block)
-        self.failures.setdefault(f"{self.phase.text}\n{text}", []).append(self._host)
+        self.failures.setdefault(f"{self._task}\n{text}", []).append(self._host)
         self._host = ""
 
     def summary(self) -> str:
@@ -138,8 +144,9 @@ def run(
     phase.done, phase.total = 0, int(file.read_text()) if file.exists() else 0
     output = _Output(phase)
     command = ["ansible-playbook", "-i", f"inventories/{inventory}", *arguments, playbook(name)]
+    env = environment(**(env or {})) | {"ANSIBLE_SHOW_PER_HOST_START": "1"}
     try:
-        phase.run(command, log, env=environment(**(env or {})), cwd=paths.project(), on_line=output)
+        phase.run(command, log, env=env, cwd=paths.project(), on_line=output, unlogged=STARTED)
     except CommandError as error:
         raise CommandError(error.command, error.command_status, error.log, output.summary()) from None
     file.parent.mkdir(parents=True, exist_ok=True)

@@ -5,6 +5,7 @@ A long command shows its phases with their time, a bar where there is a count, p
 
 from __future__ import annotations
 
+import re
 import subprocess
 import threading
 import time
@@ -83,8 +84,9 @@ class Phase:
         env: Mapping[str, str] | None = None,
         cwd: Path | None = None,
         on_line: Callable[[str], None] | None = None,
+        unlogged: re.Pattern[str] | None = None,
     ) -> None:
-        """Run a command with its output in a log file; each line also goes to `on_line`.
+        """Run a command. Each line of its output goes to `on_line`, and to a log file unless it matches `unlogged`.
 
         Raises CommandError where it fails, and SystemExit where all are to end.
         """
@@ -110,8 +112,9 @@ class Phase:
                 process.terminate()
             try:
                 for line in process.stdout:
-                    file.write(line)
-                    file.flush()
+                    if not (unlogged and unlogged.match(line)):
+                        file.write(line)
+                        file.flush()
                     if on_line:
                         on_line(line.rstrip())
             except BaseException:
