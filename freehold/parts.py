@@ -74,7 +74,7 @@ PARTS: dict[str, Part] = {
         "power cuts and firewalls in a lab with a separate host for each job",
         _in_lab("tiers", "tests/system", "tests/chaos"),
     ),
-    "lab": Part("the lab itself: its hosts, networks and golden images", _in_lab("lab", "tests/lab")),
+    "lab": Part("the lab itself: its hosts, volumes and networks", _in_lab("lab", "tests/lab")),
     "aws": Part("nine hosts on AWS, built, scaled and removed in a simulator", partial(_alone, "aws", "tests/aws")),
     "aws-three": Part("the same with three hosts and a controller", partial(_alone, "aws-three", "tests/aws")),
     "aws-host": Part(

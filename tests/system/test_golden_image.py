@@ -1,37 +1,33 @@
-"""Golden images carry programs and nothing of the host that they were made on."""
+"""The golden image has the platform's programs, and nothing of the host that it was made on."""
 
 from __future__ import annotations
 
+import os
 import re
-import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
-from freehold.lab import Lab, images, lab_name
+from freehold.lab import images
 from freehold.lab.podman import podman
+from tests.support.site import Site
 
-pytestmark = pytest.mark.slow("minutes", "lab")
-
-TIERS = ("edge", "app", "data", "replica", "shard", "broker", "ops")
-# Programs of each tier, without which an empty image would pass all the rest.
-PROGRAMS = {
-    "edge": ("usr/sbin/haproxy", "usr/sbin/keepalived"),
-    "app": ("usr/bin/podman", "usr/sbin/haproxy"),
-    "data": (
-        "usr/bin/etcd",
-        "usr/bin/patroni",
-        "usr/bin/valkey-server",
-        "usr/lib/postgresql/17/bin/postgres",
-        "usr/sbin/pgbouncer",
-        "usr/sbin/rabbitmq-server",
-    ),
-    "shard": ("usr/bin/valkey-server", "usr/bin/valkey-cli"),
-    "broker": ("usr/sbin/rabbitmq-server",),
-    "replica": ("usr/bin/patroni", "usr/lib/postgresql/17/bin/postgres", "usr/sbin/pgbouncer"),
-    "ops": ("usr/bin/docker-registry", "usr/bin/prometheus", "usr/bin/prometheus-alertmanager", "usr/sbin/haproxy"),
-}
+PROGRAMS = (
+    "usr/bin/docker-registry",
+    "usr/bin/etcd",
+    "usr/bin/patroni",
+    "usr/bin/podman",
+    "usr/bin/prometheus",
+    "usr/bin/prometheus-alertmanager",
+    "usr/bin/valkey-cli",
+    "usr/bin/valkey-server",
+    "usr/lib/postgresql/17/bin/postgres",
+    "usr/sbin/haproxy",
+    "usr/sbin/keepalived",
+    "usr/sbin/pgbouncer",
+    "usr/sbin/rabbitmq-server",
+)
 OWN_FOLDERS = ("etc", "home", "opt", "root", "srv", "usr/local", "var")
 DATA_FOLDERS = (
     "etc/freehold/pki",
@@ -55,35 +51,30 @@ CERTIFICATE = b"-----BEGIN CERTIFICATE-----"
 PUBLIC_AUTHORITIES = ("etc/ssl/certs/", "usr/share/ca-certificates/")
 
 
-@pytest.fixture(scope="module", params=TIERS)
-def image(request: pytest.FixtureRequest) -> Iterator[tuple[str, Path]]:
-    """Return a tier and the root of its golden image, which is made if it does not exist."""
-    lab = Lab(lab_name())
-    if not images.exists(str(lab.description().get("images", {}).get(request.param))):
-        subprocess.run(["ansible-playbook", "ansible/image.yml"], check=True)
-    name = lab.description()["images"][request.param]
-    root = Path(podman("image", "mount", name).strip())
-    yield request.param, root
+@pytest.fixture(scope="module")
+def root(site: Site) -> Iterator[Path]:
+    """Return the root folder of the image from which new hosts start."""
+    if os.geteuid():
+        pytest.skip("Only root can read the files of an image.")
+    name = images.newest(site.lab)
+    yield Path(podman("image", "mount", name).strip())
     podman("image", "umount", name)
 
 
 @pytest.fixture(scope="module")
-def files(image: tuple[str, Path]) -> dict[str, Path]:
+def files(root: Path) -> dict[str, Path]:
     """Return the regular files of the folders where a host keeps what is its own, by path."""
-    _, root = image
     found = [path for folder in OWN_FOLDERS for path in (root / folder).rglob("*")]
     return {str(path.relative_to(root)): path for path in found if path.is_file() and not path.is_symlink()}
 
 
-def test_has_the_programs_of_its_tier(image: tuple[str, Path]) -> None:
-    """And so is not an image of something else."""
-    tier, root = image
-    assert [program for program in PROGRAMS[tier] if not (root / program).exists()] == []
+def test_has_the_programs(root: Path) -> None:
+    """An empty image would pass all other tests."""
+    assert [program for program in PROGRAMS if not (root / program).exists()] == []
 
 
-def test_has_no_identity(image: tuple[str, Path], files: dict[str, Path]) -> None:
+def test_has_no_identity(root: Path, files: dict[str, Path]) -> None:
     """A machine-id, host keys or a seed in an image would be those of every host."""
-    _, root = image
     assert (root / "etc/machine-id").read_bytes() == b""
     assert not (root / "var/lib/dbus/machine-id").is_file() or (root / "var/lib/dbus/machine-id").is_symlink()
     names = ("ssh_host_", "random-seed", "credential.secret", ".erlang.cookie")
@@ -111,15 +102,14 @@ def test_has_no_data(files: dict[str, Path]) -> None:
     assert [path for path in files if path.startswith(tuple(f"{folder}/" for folder in DATA_FOLDERS))] == []
 
 
-def test_starts_what_it_should(image: tuple[str, Path]) -> None:
+def test_starts_what_it_should(root: Path) -> None:
     """What held services back while the image was made is gone."""
-    _, root = image
     assert not (root / "usr/sbin/policy-rc.d").exists()
 
 
-def test_knows_nothing_of_the_lab(image: tuple[str, Path], files: dict[str, Path]) -> None:
+def test_knows_nothing_of_the_lab(site: Site, files: dict[str, Path]) -> None:
     """Neither an address of the lab nor a builder's name stands in any of its files."""
-    words = (Lab(lab_name()).prefix.encode() + b".", f"build-{image[0]}".encode())
+    words = (site.lab.prefix.encode() + b".", f"build-{images.GOLDEN}".encode())
     settings = {path: file for path, file in files.items() if path.startswith("etc/")}
     assert [path for path, file in settings.items() if any(word in file.read_bytes() for word in words)] == []
     assert [path for path in settings if "90-lab" in path] == []
