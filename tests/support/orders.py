@@ -33,7 +33,7 @@ from tests.support.site import MACHINE, HostError, Site
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 ANSWER_SECONDS = 10.0  # one more than the edge tries
-LONGEST_SECONDS = 3600  # of a load that nothing ends
+LONGEST_SECONDS = 3 * 3600  # of a load that nothing ends; on a slow machine, an upgrade takes over an hour
 KEEP_ALIVE_SECONDS = 20.0
 RENEW_SECONDS = 120.0
 # At most as many requests are unanswered as are sent within this time, so a machine that became slower gets fewer
@@ -218,15 +218,23 @@ class Load:
 
     def whole(self, seconds: float) -> None:
         """Send all of it, within that time, and return after the last answer."""
-        with self.running() as sender:
+        with self._sending() as sender:
             sender.wait(seconds)
 
     @contextmanager
-    def running(self) -> Iterator[subprocess.Popen[bytes]]:
+    def running(self) -> Iterator[None]:
         """Send from the start of the block until it ends, and go on after the last answer.
 
-        The dashboard Tests shows when that was.
+        Raises AssertionError if the load ends first, because the rest of the block was then not tested.
         """
+        with self._sending() as sender:
+            yield
+            has_ended = sender.poll() is not None
+        assert not has_ended, f"the load ended after {self._most_seconds:g} s, before the work that it should test"
+
+    @contextmanager
+    def _sending(self) -> Iterator[subprocess.Popen[bytes]]:
+        """Run the sender during the block. The dashboard Tests shows when that was."""
         self._mark("begins")
         self._file.parent.mkdir(parents=True, exist_ok=True)
         self._file.unlink(missing_ok=True)

@@ -16,7 +16,6 @@ from tests.support.site import ROOT, Site
 SKUS = ("UPGRADE-1", "UPGRADE-2")
 # A second, of all kinds. A machine with two cores serves them next to playbooks that change nine hosts.
 RATE = 10
-MAX_SECONDS = 3600
 SETTLE_SECONDS = 120
 WHOLE_SECONDS = 120
 # The shop accepts only a public address. This one is a sink (RFC 7534), and gets nothing: the owner places no order.
@@ -62,7 +61,7 @@ def test_an_upgrade_loses_nothing_and_fails_no_request(site: Site) -> None:
         client.post("/v1/webhooks", json=WEBHOOK, headers=own).raise_for_status()
         client.put("/v1/me/profile", json=PROFILE, headers=own).raise_for_status()
         before = stored(site, client)
-        load = Load(site, SKUS, rate=RATE, most_seconds=MAX_SECONDS, name="upgrade", mixed=True)
+        load = Load(site, SKUS, rate=RATE, name="upgrade", mixed=True)
         # On a slow machine the upgrade takes longer than an unused session lasts.
         with logging_in(site, user, pause=60, in_use=client) as subjects:
             load.during(up)
