@@ -649,7 +649,7 @@ class Keycloak(Process):
                 },
             ],
             "revokeRefreshToken": True,
-            "refreshTokenMaxReuse": 0,
+            "refreshTokenMaxReuse": 0,  # the strictest value of keycloak_refresh_token_retries
             "users": [
                 {
                     "username": "service-account-shop",

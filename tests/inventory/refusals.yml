@@ -181,6 +181,8 @@ keycloak:
     says: [and a realm other than master]
   - vars: {keycloak_access_token_seconds: 86400}
     says: ["keycloak_access_token_seconds must be between 60 and 3600 (it is 86400)"]
+  - vars: {keycloak_refresh_token_retries: -1}
+    says: ["keycloak_refresh_token_retries must be 0 or more (it is -1)"]
   - vars: {keycloak_heap_mb: 100000}
     says: [keycloak_heap_mb must be between 128 and, minus 300 (it is 100000)]
   - vars: {keycloak_sign_up_roles: [king]}

@@ -10,6 +10,7 @@ keycloak_failed_logins: 10
 keycloak_access_token_seconds: 300
 keycloak_session_idle_seconds: 1800
 keycloak_session_seconds: 36000
+keycloak_refresh_token_retries: 3
 
 # Roles of the realm. New users get those in `keycloak_sign_up_roles`.
 keycloak_roles:

@@ -47,6 +47,12 @@ argument_specs:
         description: Maximum length of a login session, in seconds.
         type: int
         default: 36000
+      keycloak_refresh_token_retries:
+        description: >-
+          How often a service may send a refresh token again, as long as it has not used a newer one. With 0, a lost
+          answer logs the user out.
+        type: int
+        default: 3
       keycloak_roles:
         description: Roles of the realm. A role that you remove from the list stays in Keycloak, and users keep it.
         type: list

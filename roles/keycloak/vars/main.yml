@@ -64,9 +64,9 @@ __keycloak_own_settings:
   accessTokenLifespan: "{{ keycloak_access_token_seconds }}"
   ssoSessionIdleTimeout: "{{ keycloak_session_idle_seconds }}"
   ssoSessionMaxLifespan: "{{ keycloak_session_seconds }}"
-  # A refresh token can be used once. If it is used twice, one of the two stole it.
+  # A refresh token ends when a newer one is used. Until then, a service that lost the answer may send it again.
   revokeRefreshToken: true
-  refreshTokenMaxReuse: 0
+  refreshTokenMaxReuse: "{{ keycloak_refresh_token_retries }}"
   defaultSignatureAlgorithm: RS256
   eventsEnabled: true
   eventsExpiration: 2592000
@@ -185,6 +185,8 @@ __keycloak_rules:
     msg: >-
       keycloak_access_token_seconds must be between 60 and 3600 (it is {{ keycloak_access_token_seconds }}). After you
       lock out a user, their token still works for this long.
+  - that: keycloak_refresh_token_retries >= 0
+    msg: keycloak_refresh_token_retries must be 0 or more (it is {{ keycloak_refresh_token_retries }}).
   - that: keycloak_heap_mb >= 128 and keycloak_heap_mb + 300 <= memory_mb | int
     msg: >-
       keycloak_heap_mb must be between 128 and {{ memory_mb | int - 300 }}, which is memory_mb of

@@ -14,7 +14,7 @@ _LOG = logging.getLogger(__name__)
 ANSWER_SECONDS = 4.0
 # A code works only once, so giving up fails the login. The edge waits eight seconds for that request.
 CODE_SECONDS = 7.0
-# A refresh token also works only once, so giving up ends the session. No request waits for it.
+# A refresh token works only a few times, and giving up uses one of them. No request waits for it.
 REFRESH_SECONDS = 20.0
 
 

@@ -230,7 +230,7 @@ class Sessions:
 
     async def _check(self, key: str) -> None:
         """Check a session, unless a check of it is running or has just ended."""
-        # A refresh token works only once, so only one replica may use it. After a failure, all of them wait.
+        # A refresh token works only a few times, so only one replica may use it. After a failure, all of them wait.
         (claimed,) = await self._store.write(f"check:{key}", ("SET", b"", "NX", "EX", CHECK_AGAIN_SECONDS))
         if claimed is None:
             return
