@@ -34,13 +34,6 @@ def secrets(site: Site) -> dict[str, str]:
     return found
 
 
-def whose(client: httpx.Client) -> str:
-    """Return whose session a browser has."""
-    answer = client.get("/v1/me")
-    assert answer.status_code == httpx.codes.OK, answer.text
-    return str(answer.json()["subject"])
-
-
 def stored(site: Site, client: httpx.Client) -> list[object]:
     """Return a user's webhooks, their encrypted secrets, and the profile, which has the same key."""
     shown = [client.get(path).raise_for_status().json() for path in ("/v1/webhooks", "/v1/me/profile")]
@@ -65,15 +58,16 @@ def test_an_upgrade_loses_nothing_and_fails_no_request(site: Site) -> None:
         # On a slow machine the upgrade takes longer than an unused session lasts.
         with logging_in(site, user, pause=60, in_use=client) as subjects:
             load.during(up)
-        assert whose(client) == subject, "the session from before the upgrade is gone"
-        assert stored(site, client) == before
+        me = client.get("/v1/me")
     with browser(site) as client:
         assert log_in(client, user) == subject
+        assert stored(site, client) == before
     health.wait_until_whole(site, WHOLE_SECONDS)
     assert {host.name: host.address for host in site.lab.hosts()} == hosts
     assert former.items() <= secrets(site).items()
     assert ledger.check(site, earlier.accepted | load.accepted, SETTLE_SECONDS).faults == []
     assert not load.failed, load.complaint()
+    assert me.json().get("subject") == subject, f"the session from before the upgrade is gone: {me.text}"
     assert set(subjects) == {subject}
 
 
