@@ -22,7 +22,9 @@ ORDERS, REQUESTS = (20.0, 50.0), (50.0, 200.0)
 PROBE_SECONDS = 8
 # The share of the idle CPU time that requests may take. The rest is for hosts that start and for leader elections.
 # Playbooks that create hosts have a lower priority than the lab.
-ORDERS_SHARE, REQUESTS_SHARE = 0.6, 0.85
+SHARE = 0.6
+# The same while nothing else happens.
+CALM_SHARE = 0.85
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -74,13 +76,19 @@ def rate(site: sites.Site) -> float:
 
     Each test measures again, because a shared machine can lose half of its speed within minutes.
     """
-    return _borne(site, ORDERS, ORDERS_SHARE)
+    return _borne(site, ORDERS, SHARE)
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture
 def mixed_rate(site: sites.Site) -> float:
     """Return the mixed requests per second to send while hosts are added or removed: 200, or fewer if it is slow."""
-    return _borne(site, REQUESTS, REQUESTS_SHARE, mixed=True)
+    return _borne(site, REQUESTS, SHARE, mixed=True)
+
+
+@pytest.fixture
+def calm_rate(site: sites.Site) -> float:
+    """Return the mixed requests per second that the lab serves while nothing else happens, at most 200."""
+    return _borne(site, REQUESTS, CALM_SHARE, mixed=True)
 
 
 def _borne(site: sites.Site, probes: tuple[float, float], share: float, *, mixed: bool = False) -> float:

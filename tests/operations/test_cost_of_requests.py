@@ -73,6 +73,6 @@ def test_a_request_costs_no_more_than_it_used_to(
         check_cost(site, rate, empty_ms)
     except AssertionError:
         # This takes most of a minute, so it is only measured after a failure.
-        if (borne := request.getfixturevalue("mixed_rate")) < rate:
+        if (borne := request.getfixturevalue("calm_rate")) < rate:
             pytest.skip(f"{testing.TOO_BUSY}: it takes {borne:.0f} requests a second, and {rate} are needed")
         raise
