@@ -29,6 +29,13 @@ READ_PAUSE_SECONDS = 0.1
 BROWSERS = 12
 # Ansible's, where a host did not answer; all the others are as they should be.
 UNREACHABLE = 4
+# The arguments of scale.yml that leave only the declared hosts of a tier.
+DECLARED = {
+    "app": {"app_hosts": 2},
+    "replica": {"postgres_replicas": 0},
+    "shard": {"valkey_shards": 3},
+    "broker": {"rabbitmq_brokers": 3},
+}
 
 
 def scaled(expected: int = 0, **variables: object) -> float:
@@ -37,6 +44,14 @@ def scaled(expected: int = 0, **variables: object) -> float:
     status, printed = deploys.scale(**variables)
     assert status == expected, printed[-4000:]
     return round(time.monotonic() - started, 1)
+
+
+@pytest.fixture(autouse=True)
+def _remove_added_hosts(site: Site) -> Iterator[None]:
+    """Remove the hosts that a failed test has left behind, because the next test would fail on them."""
+    yield
+    for tier in Fleet(site.lab.state).hosts():
+        scaled(**DECLARED[tier])
 
 
 def first_request(site: Site, host: str, since: float) -> float:
