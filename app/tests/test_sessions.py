@@ -17,6 +17,7 @@ import httpx
 import pytest
 
 from orders.access.schemas import Access
+from orders.access.sessions import MOST_TASKS
 from orders.access.store import DEADLINE_SECONDS, REST_SECONDS
 from servers import START_SECONDS, TRIES, Keycloak, Valkey, duration, frozen, in_time, wait_until
 from service import Api, Platform, Visitor, Workers
@@ -610,6 +611,44 @@ def test_a_session_survives_a_check_that_the_identity_provider_answers_late(
             assert browser.status() == 200
             assert time.monotonic() < until
             time.sleep(0.1)
+
+
+@pytest.mark.parametrize(("retries", "outcome", "status"), [(0, "ended", 401), (1, "checked", 200)])
+def test_a_session_survives_a_lost_answer_only_if_its_token_may_be_sent_again(
+    platform: Platform, visitor: Visitor, retries: int, outcome: str, status: int
+) -> None:
+    """The test uses the session's refresh token, and drops the new one."""
+    keycloak, store = platform.keycloak, platform.valkey_sessions
+    with ExitStack() as afterwards, instance(platform, 8120, ORDERS_SESSION_CHECK_SECONDS="1") as api:
+        afterwards.callback(keycloak.admin, "PUT", "freehold", {"refreshTokenMaxReuse": 0})
+        keycloak.admin("PUT", "freehold", {"refreshTokenMaxReuse": retries})
+        browser = visitor.at(api)
+        browser.log_in("anna")
+        key = f"orders:session:{hashlib.sha256(browser.session.encode()).hexdigest()}"
+        (content,) = (store.cli(port, "get", key) for port in store.primaries() if key in store.cli(port, "keys", key))
+        httpx.post(
+            f"{keycloak.url}/realms/freehold/protocol/openid-connect/token",
+            data={"grant_type": "refresh_token", "refresh_token": json.loads(content)["refresh_token"]},
+            auth=(keycloak.browser_client, keycloak.client_secret),
+            timeout=START_SECONDS,
+        ).raise_for_status()
+        checks = f'orders_session_checks_total{{outcome="{outcome}"}}'
+        wait_until(lambda: browser.status() == status and api.metric(checks) > retries, f"a session that is {outcome}")
+
+
+def test_a_session_in_use_is_extended_while_many_checks_hang(platform: Platform, visitor: Visitor) -> None:
+    with instance(platform, 8120, ORDERS_SESSION_CHECK_SECONDS="1", ORDERS_SESSION_IDLE_SECONDS="8") as api:
+        used, others = visitor.at(api), []
+        for _ in range(MOST_TASKS):
+            visitor.cookies.clear()
+            visitor.log_in("anna")
+            others.append(visitor.at(api))
+        used.log_in("anna")
+        with frozen(platform.keycloak):
+            for _ in range(12):
+                assert used.status() == 200
+                assert {other.status() for other in others} == {200}
+                time.sleep(KNOWN_SECONDS)
 
 
 def test_replicas_that_check_one_session_at_once_do_not_end_it(platform: Platform, visitor: Visitor) -> None:
