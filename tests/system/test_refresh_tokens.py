@@ -18,6 +18,8 @@ from tests.support.site import Site
 CLIENT = "orders-web"
 RETRIES = 3
 
+pytestmark = pytest.mark.slow("half a minute", "services")
+
 
 class Service:
     """Gets tokens as the shop does, for the user who is logged in in a browser."""
