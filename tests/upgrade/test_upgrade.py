@@ -59,6 +59,8 @@ def test_an_upgrade_loses_nothing_and_fails_no_request(site: Site) -> None:
         with logging_in(site, user, pause=60, in_use=client) as subjects:
             load.during(up)
         me = client.get("/v1/me")
+        if me.is_success:  # a lost session fails the test below, after the checks of the data
+            assert stored(site, client) == before
     with browser(site) as client:
         assert log_in(client, user) == subject
         assert stored(site, client) == before
@@ -67,7 +69,8 @@ def test_an_upgrade_loses_nothing_and_fails_no_request(site: Site) -> None:
     assert former.items() <= secrets(site).items()
     assert ledger.check(site, earlier.accepted | load.accepted, SETTLE_SECONDS).faults == []
     assert not load.failed, load.complaint()
-    assert me.json().get("subject") == subject, f"the session from before the upgrade is gone: {me.text}"
+    assert me.status_code == httpx.codes.OK, f"the session from before the upgrade is gone: {me.text}"
+    assert me.json()["subject"] == subject
     assert set(subjects) == {subject}
 
 
