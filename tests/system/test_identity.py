@@ -5,13 +5,14 @@ from __future__ import annotations
 import time
 import uuid
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
 
 import httpx
 import pytest
 
 from freehold.token import TokenError
-from tests.support import health, keycloak, ledger, watch
+from tests.support import faults, health, keycloak, ledger, watch
 from tests.support.people import browser, log_in, logging_in, new_user, sign_up
 from tests.support.site import PATIENCE_SECONDS, Site
 
@@ -22,6 +23,8 @@ LOG_INS = 12
 HOST_PROXY_PORT = 8443
 # Within which logins work again after a provider's host has died.
 TAKEN_OVER_SECONDS = 25
+STALL_SECONDS = 4
+SIGNAL = "sudo systemctl kill keycloak --signal"
 
 
 @pytest.fixture
@@ -201,6 +204,41 @@ def test_no_log_in_fails_while_each_provider_restarts(site: Site) -> None:
             wait_for_keycloak(site, [host])
             time.sleep(SEEN_SECONDS)
     assert set(answers) == {known}, f"{answers.count('')} of {len(answers)} failed"
+
+
+@pytest.mark.slow("half a minute", "services")
+def test_requests_wait_for_providers_that_are_busy(site: Site, client: httpx.Client) -> None:
+    """Many logins at once delay the health checks of all providers. None of them must be taken out for that."""
+    stall = f"{SIGNAL} STOP && sleep {STALL_SECONDS}; {SIGNAL} CONT"
+    with ThreadPoolExecutor(64) as pool:
+        stalling = pool.submit(faults.insist, site, site.groups["identity"], stall)
+        asked = []
+        while not stalling.done():
+            asked.append(pool.submit(client.get, f"{site.issuer}/.well-known/openid-configuration"))
+            time.sleep(0.25)
+        stalling.result()
+    answers = [one.result() for one in asked]
+    assert {answer.status_code for answer in answers} == {httpx.codes.OK}
+    assert max(answer.elapsed.total_seconds() for answer in answers) > STALL_SECONDS / 2
+
+
+@pytest.mark.slow("three minutes", "services")
+def test_people_log_in_soon_after_either_provider_has_begun_to_hang(site: Site) -> None:
+    """Its port stays open, so only the time limit of the health check shows the fault."""
+    user = new_user()
+    with browser(site) as client:
+        known = sign_up(client, user)
+    assert known
+    hosts = site.groups["identity"]
+    for host in hosts:
+        site.ask(host, f"{SIGNAL} STOP")
+        try:
+            time.sleep(TAKEN_OVER_SECONDS)
+            assert log_ins(site, user) == [known] * LOG_INS, host
+        finally:
+            site.ask(host, f"{SIGNAL} CONT")
+        wait_for_keycloak(site, hosts)
+        watch.wait_for(lambda: apart(site, hosts), pause=1)
 
 
 @pytest.mark.slow("four minutes", "services")
