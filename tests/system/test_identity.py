@@ -7,6 +7,7 @@ import uuid
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
+from threading import Timer
 
 import httpx
 import pytest
@@ -24,6 +25,8 @@ HOST_PROXY_PORT = 8443
 # Within which logins work again after a provider's host has died.
 TAKEN_OVER_SECONDS = 25
 STALL_SECONDS = 4
+# Longer than the edge waits for other requests to a provider.
+LONG_STALL_SECONDS = 11
 SIGNAL = "sudo systemctl kill keycloak --signal"
 
 
@@ -220,6 +223,28 @@ def test_requests_wait_for_providers_that_are_busy(site: Site, client: httpx.Cli
     answers = [one.result() for one in asked]
     assert {answer.status_code for answer in answers} == {httpx.codes.OK}
     assert max(answer.elapsed.total_seconds() for answer in answers) > STALL_SECONDS / 2
+
+
+@pytest.mark.slow("half a minute", "services")
+def test_a_slow_sign_up_gets_its_answer(site: Site, client: httpx.Client) -> None:
+    """Keycloak creates the account even if the edge has given up, so the user could not sign up again."""
+    hosts = site.groups["identity"]
+    resume = Timer(LONG_STALL_SECONDS, faults.insist, (site, hosts, f"{SIGNAL} CONT"))
+    answers: list[httpx.Response] = []
+
+    def stall(request: httpx.Request) -> None:
+        if request.method == "POST":
+            try:
+                faults.insist(site, hosts, f"{SIGNAL} STOP")
+            finally:
+                resume.start()
+
+    client.event_hooks = {"request": [stall], "response": [answers.append]}
+    sign_up(client, new_user())
+    resume.join()
+    watch.wait_for(lambda: apart(site, hosts), pause=1)
+    time.sleep(SEEN_SECONDS)
+    assert [one.status_code for one in answers if one.request.method == "POST"] == [httpx.codes.FOUND]
 
 
 @pytest.mark.slow("three minutes", "services")

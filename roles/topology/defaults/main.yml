@@ -230,11 +230,12 @@ topology_grafana_hosts: >-
      if query('ansible.builtin.fileglob', topology_state_dir ~ '/artifacts/grafana_*') else [] }}
 
 # Services that roles run directly on hosts, on loopback. The host proxy forwards requests from the edge to them, as it
-# does to replicas of services.
+# does to replicas of services. Keycloak's forms get more time: they hash a password, and cannot be sent again.
 topology_host_services: >-
   {{ [{'name': 'identity', 'hosts': 'identity', 'port': 8080,
        'health': '/auth/health/ready', 'health_port': 9000, 'metrics': '/auth/metrics',
        'routes': [{'path': topology_issuer | urlsplit('path') ~ '/', 'timeout_ms': 10000},
+                  {'path': topology_issuer | urlsplit('path') ~ '/login-actions/', 'timeout_ms': 25000},
                   {'path': '/auth/resources/', 'timeout_ms': 5000}]}]
      + ([{'name': 'grafana', 'hosts': 'grafana', 'port': 3000,
           'health': '/grafana/api/health', 'health_port': 3000, 'sticky': true,

@@ -564,6 +564,7 @@ argument_specs:
           {{ [{'name': 'identity', 'hosts': 'identity', 'port': 8080,
                'health': '/auth/health/ready', 'health_port': 9000, 'metrics': '/auth/metrics',
                'routes': [{'path': topology_issuer | urlsplit('path') ~ '/', 'timeout_ms': 10000},
+                          {'path': topology_issuer | urlsplit('path') ~ '/login-actions/', 'timeout_ms': 25000},
                           {'path': '/auth/resources/', 'timeout_ms': 5000}]}]
              + ([{'name': 'grafana', 'hosts': 'grafana', 'port': 3000,
                   'health': '/grafana/api/health', 'health_port': 3000, 'sticky': true,
