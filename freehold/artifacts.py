@@ -22,6 +22,7 @@ import lzma
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import tarfile
@@ -298,6 +299,7 @@ def link(folder: Path) -> list[str]:
     for name, artifact in described().items():
         if artifact.on_demand:
             continue
+        print(f"{artifact.file}: fetching", flush=True)
         try:
             found = obtain(name)
         except ArtifactError as error:
@@ -324,6 +326,8 @@ def main() -> int:
     if len(sys.argv) != 2:
         print("usage: python -m freehold.artifacts FOLDER", file=sys.stderr)
         return 2
+    # As an exception, so that a running build is ended and its temporary folder is removed.
+    signal.signal(signal.SIGTERM, lambda number, _: sys.exit(128 + number))
     try:
         print(", ".join(link(Path(sys.argv[1]))))
     except ArtifactError as error:

@@ -10,6 +10,7 @@ import subprocess
 import threading
 import time
 from collections.abc import Callable, Iterator, Mapping
+from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -28,7 +29,7 @@ if not console.is_terminal:
 # Progress, warnings and errors.
 notes = Console(highlight=False, soft_wrap=True, stderr=True)
 ENDED_STATUS = 143  # as by SIGTERM
-_under_way: set[subprocess.Popen[str]] = set()
+_under_way: dict[subprocess.Popen[str], Phase] = {}
 _ended = threading.Event()
 
 
@@ -62,6 +63,18 @@ class Phase:
     total: int = 0
     text: str = ""
     seconds: float = 0.0
+    is_cancelled: bool = False
+
+    def cancel(self) -> None:
+        """Terminate the commands of this phase, and start no more."""
+        self.is_cancelled = True
+        for process, owner in list(_under_way.items()):
+            if owner is self:
+                process.terminate()
+
+    @property
+    def _must_end(self) -> bool:
+        return self.is_cancelled or _ended.is_set()
 
     def describe(self) -> str:
         """Return how far the phase is, on one line. The total may be an estimate that is too low."""
@@ -88,9 +101,9 @@ class Phase:
     ) -> None:
         """Run a command. Each line of its output goes to `on_line`, and to a log file unless it matches `unlogged`.
 
-        Raises CommandError where it fails, and SystemExit where all are to end.
+        Raises CommandError where it fails, and SystemExit if this phase or all of them are to end.
         """
-        if _ended.is_set():
+        if self._must_end:
             raise SystemExit(ENDED_STATUS)
         log.parent.mkdir(parents=True, exist_ok=True)
         with (
@@ -107,8 +120,8 @@ class Phase:
             ) as process,
         ):
             assert process.stdout is not None
-            _under_way.add(process)
-            if _ended.is_set():  # since this began, and end_commands has missed this process
+            _under_way[process] = self
+            if self._must_end:  # since the first check, when this process was not listed yet
                 process.terminate()
             try:
                 for line in process.stdout:
@@ -121,8 +134,8 @@ class Phase:
                 process.terminate()
                 raise
             finally:
-                _under_way.discard(process)
-        if _ended.is_set():
+                del _under_way[process]
+        if self._must_end:
             raise SystemExit(ENDED_STATUS)
         if process.returncode:
             raise CommandError(command, process.returncode, log)
@@ -142,6 +155,28 @@ def phase(name: str) -> Iterator[Phase]:
     finally:
         current.seconds = time.monotonic() - current.started
     notes.print(f"[green]done[/]   {name:<16} {_clock(current.seconds):>6}  {current.describe()}".rstrip(), markup=True)
+
+
+@contextmanager
+def ahead(work: Callable[[Phase], None]) -> Iterator[Callable[[Phase], None]]:
+    """Start the work of a later phase in the background, and yield a function that waits for it in that phase.
+
+    That function raises what the work has raised. If the block ends earlier, the work's commands are terminated.
+    """
+    hidden = Phase("ahead")
+    with ThreadPoolExecutor(1) as pool:
+        working = pool.submit(work, hidden)
+
+        def finish(current: Phase) -> None:
+            while not wait([working], timeout=0.2).done:
+                current.text = hidden.text
+            current.text = hidden.text
+            working.result()
+
+        try:
+            yield finish
+        finally:
+            hidden.cancel()
 
 
 def _shortened(command: list[str], words: int = 12) -> str:

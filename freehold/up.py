@@ -7,20 +7,21 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shlex
 import shutil
 import sys
 import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
-from functools import cache, cached_property
+from functools import cache, cached_property, partial
 from pathlib import Path
 from typing import Any
 
 from freehold import changed_images, paths, playbooks, prerequisites, secrets
 from freehold.command import hint
 from freehold.lab import Lab, lab_name
-from freehold.progress import CommandError, Phase, console, phase
+from freehold.progress import CommandError, Phase, ahead, console, phase
 from freehold.token import avoids_proxy
 
 LAB_INVENTORY = "lab"
@@ -141,8 +142,13 @@ def _service_image(run: Run, current: Phase) -> None:
 
 
 def _artifacts(run: Run, current: Phase) -> None:
+    def show(line: str) -> None:
+        if re.match(r"\S+: ", line):  # the name of a file, and how far it is
+            current.text = line
+
     folder = run.state / "artifacts"
-    current.run([sys.executable, "-m", "freehold.artifacts", str(folder)], run.log("artifacts"), cwd=paths.project())
+    command = [sys.executable, "-m", "freehold.artifacts", str(folder)]
+    current.run(command, run.log("artifacts"), cwd=paths.project(), on_line=show)
     current.text = run.log("artifacts").read_text().strip().rpartition("\n")[2]
     skipped: dict[str, str] = json.loads((folder / "skipped.json").read_text())
     run.skipped += [{"name": name, "reason": reason} for name, reason in skipped.items()]
@@ -217,13 +223,15 @@ def _healthy(run: Run, current: Phase) -> None:
 
 def _prepare(run: Run) -> None:
     run.phase("prerequisites", _prerequisites)
-    if run.is_lab:
-        run.phase("base image", _base_image)
-    if run.is_made_here:
-        run.phase("secrets", _secrets)
-    run.phase("service image", _service_image)
-    run.phase("validate", _validate)
-    run.phase("artifacts", _artifacts)
+    # The images are built one after the other, because each may ask for the password of sudo.
+    with ahead(partial(_artifacts, run)) as wait_for_artifacts:
+        if run.is_lab:
+            run.phase("base image", _base_image)
+        if run.is_made_here:
+            run.phase("secrets", _secrets)
+        run.phase("service image", _service_image)
+        run.phase("validate", _validate)
+        run.phase("artifacts", lambda _, current: wait_for_artifacts(current))
 
 
 def prepare(inventory: str) -> None:
