@@ -65,6 +65,10 @@ class Connection:
             self.close()
             raise
 
+    def set_timeout(self, seconds: float) -> None:
+        """Set how long further answers may take. After a timeout, the connection cannot be used again."""
+        self._socket.settimeout(seconds)
+
     def call(self, *words: str | int) -> Reply:
         """Return the answer to one command; raise ValkeyError if it is an error or does not arrive."""
         self.send(*words)

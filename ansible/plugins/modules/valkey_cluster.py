@@ -138,7 +138,7 @@ class Cluster:
                 if place in self._open:
                     continue
                 try:
-                    self._open[place] = Connection(*place, self._login)
+                    self._open[place] = self._connection(place)
                     problems.pop(place, None)
                 except ValkeyError as error:
                     problems[place] = str(error)
@@ -147,6 +147,12 @@ class Cluster:
         if not wait_for(connected, 0 if self._check else self._timeout, 0.5):
             raise ValkeyError("; ".join(problems.values()))
         return list(problems.values())
+
+    def _connection(self, place: tuple[str, int]) -> Connection:
+        """Return a connection for the whole run. A dead instance fails soon, but one that has answered may stall."""
+        connection = Connection(*place, self._login)
+        connection.set_timeout(self._timeout)
+        return connection
 
     def close(self) -> None:
         """Close all connections."""
@@ -239,7 +245,7 @@ class Cluster:
         for node in self._open[seed].nodes():
             if node.place not in wanted and not node.failing:
                 with contextlib.suppress(ValkeyError):
-                    self._leaving[node.place] = Connection(*node.place, self._login)
+                    self._leaving[node.place] = self._connection(node.place)
 
     def _staying(self, seed: tuple[str, int]) -> View:
         """Return the cluster without what leaves it."""
