@@ -65,6 +65,15 @@ def apart(site: Site, hosts: list[str]) -> list[str]:
     return [f"{host}: {said!r}" for host, said in site.ask_all(hosts, size).items() if said != f"{len(hosts)}.0\n"]
 
 
+def signed_up(site: Site) -> tuple[str, str]:
+    """Sign up a new user, and return the name and the subject."""
+    user = new_user()
+    with browser(site) as client:
+        known = sign_up(client, user)
+    assert known
+    return user, known
+
+
 def log_ins(site: Site, user: str) -> list[str]:
     """Log in with several browsers, one after the other, and return whose session each has."""
     with ExitStack() as stack:
@@ -177,10 +186,7 @@ def test_without_the_identity_provider_those_with_a_token_notice_nothing(
 @pytest.mark.slow("two minutes", "services")
 def test_people_log_in_while_the_provider_of_either_host_is_lost(site: Site) -> None:
     """And sign up; requests of one log-in may go to both hosts, which know of each other's."""
-    user = new_user()
-    with browser(site) as client:
-        known = sign_up(client, user)
-    assert known
+    user, known = signed_up(site)
     hosts = site.groups["identity"]
     assert len(hosts) > 1
     for host in hosts:
@@ -197,10 +203,7 @@ def test_people_log_in_while_the_provider_of_either_host_is_lost(site: Site) -> 
 @pytest.mark.slow("two minutes", "services")
 def test_no_log_in_fails_while_each_provider_restarts(site: Site) -> None:
     """A code works only once, so no proxy repeats the request that a stopping provider has refused."""
-    user = new_user()
-    with browser(site) as client:
-        known = sign_up(client, user)
-    assert known
+    user, known = signed_up(site)
     with logging_in(site, user, pause=0.1) as answers:
         for host in site.groups["identity"]:
             site.ask(host, "sudo systemctl restart keycloak")
@@ -250,10 +253,7 @@ def test_a_slow_sign_up_gets_its_answer(site: Site, client: httpx.Client) -> Non
 @pytest.mark.slow("three minutes", "services")
 def test_people_log_in_soon_after_either_provider_has_begun_to_hang(site: Site) -> None:
     """Its port stays open, so only the time limit of the health check shows the fault."""
-    user = new_user()
-    with browser(site) as client:
-        known = sign_up(client, user)
-    assert known
+    user, known = signed_up(site)
     hosts = site.groups["identity"]
     for host in hosts:
         site.ask(host, f"{SIGNAL} STOP")
@@ -269,10 +269,7 @@ def test_people_log_in_soon_after_either_provider_has_begun_to_hang(site: Site) 
 @pytest.mark.slow("four minutes", "services")
 def test_people_log_in_soon_after_the_host_of_either_provider_has_died(site: Site) -> None:
     """A dead host closes no connection, so the other provider must notice its silence."""
-    user = new_user()
-    with browser(site) as client:
-        known = sign_up(client, user)
-    assert known
+    user, known = signed_up(site)
     hosts = site.groups["identity"]
     for host in hosts:
         watch.wait_for(lambda: apart(site, hosts), pause=1)
@@ -291,9 +288,7 @@ def test_people_log_in_soon_after_the_host_of_either_provider_has_died(site: Sit
 @pytest.mark.slow("three minutes", "services")
 def test_people_log_in_at_once_after_the_host_of_a_provider_is_back_from_a_power_cut(site: Site) -> None:
     """Connections to it from before look alive to those who kept them; a log-in's code is sent once."""
-    user = new_user()
-    with browser(site) as client:
-        known = sign_up(client, user)
+    user, known = signed_up(site)
     assert set(log_ins(site, user)) == {known}
     host = site.groups["identity"][0]
     site.lab.power_cut(host)
@@ -309,10 +304,7 @@ def test_people_log_in_at_once_after_the_host_of_a_provider_is_back_from_a_power
 @pytest.mark.slow("three minutes", "services")
 def test_the_first_log_ins_after_a_failover_of_the_session_store_succeed(site: Site) -> None:
     """No request has used the connections to the dead host since, so the replicas must have noticed by themselves."""
-    user = new_user()
-    with browser(site) as client:
-        known = sign_up(client, user)
-    assert known
+    user, known = signed_up(site)
     assert log_ins(site, user) == [known] * LOG_INS
     host = min(set(site.groups["valkey"]) - {site.primary()})
     site.lab.power_cut(host)
