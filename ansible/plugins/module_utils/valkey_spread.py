@@ -65,9 +65,9 @@ class Connection:
             self.close()
             raise
 
-    def set_timeout(self, seconds: float) -> None:
-        """Set how long further answers may take. After a timeout, the connection cannot be used again."""
-        self._socket.settimeout(seconds)
+    def extend_timeout(self, seconds: float) -> None:
+        """Give further answers at least this time. After a timeout, the connection cannot be used again."""
+        self._socket.settimeout(max(seconds, self._socket.gettimeout() or 0))
 
     def call(self, *words: str | int) -> Reply:
         """Return the answer to one command; raise ValkeyError if it is an error or does not arrive."""

@@ -151,7 +151,7 @@ class Cluster:
     def _connection(self, place: tuple[str, int]) -> Connection:
         """Return a connection for the whole run. A dead instance fails soon, but one that has answered may stall."""
         connection = Connection(*place, self._login)
-        connection.set_timeout(self._timeout)
+        connection.extend_timeout(self._timeout)
         return connection
 
     def close(self) -> None:
