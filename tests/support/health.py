@@ -29,11 +29,13 @@ def wait_until_whole(site: Site, seconds: float = PATIENCE_SECONDS, excused: Cal
     """
     start = time.monotonic()
     while True:
+        # A busy host answers late, so a complaint may be as old as the question.
+        overdue = time.monotonic() - start > min(seconds + excused(), max(seconds, PATIENCE_SECONDS))
         found = complaints(site)
         passed = time.monotonic() - start
         if not found:
             return passed
-        if passed > seconds + excused() or passed > max(seconds, PATIENCE_SECONDS):
+        if overdue:
             raise AssertionError(f"after {passed:.0f} s:\n" + "\n".join([*found, *_last_words(site)]))
         time.sleep(PAUSE_SECONDS)
 

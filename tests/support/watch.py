@@ -74,7 +74,7 @@ def wait_for(what: Callable[[], list[str]], seconds: float = PATIENCE_SECONDS, p
     give_up = time.monotonic() + seconds
     asked = time.monotonic()
     while complaints := what():
-        if time.monotonic() > give_up:
+        if asked > give_up:
             raise AssertionError("\n".join(complaints))
         # On a slow machine a question costs what it waits for, so most of the time is left to that.
         time.sleep(max(pause, 3 * (time.monotonic() - asked)))
