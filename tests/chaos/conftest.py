@@ -30,6 +30,7 @@ class Run:
     on: float = 0.0
     healed: float = 0.0
     starved: float = 0.0
+    slowed: float = 0.0
     facts: dict[str, Any] = field(default_factory=dict)
 
 

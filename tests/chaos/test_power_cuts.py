@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import http.client
 import json
+import os
 import ssl
 import time
 import uuid
 from collections.abc import Callable
 from contextlib import closing, suppress
+from statistics import median
 from urllib.parse import urlencode, urlsplit
 
 import pytest
@@ -42,15 +44,31 @@ SELECT extract(epoch FROM clock_timestamp());
 """
 
 
-def starved_seconds(site: Site, host: str) -> float:
-    """Return for how long since its start a host had work, but other hosts and the test had all cores.
-
-    A server has cores of its own, so this time does not count. It is 0 if the kernel does not measure it.
-    """
-    pressure = f"/proc/{site.lab.host(host).pid}/root/sys/fs/cgroup/cpu.pressure"
+def cgroup_seconds(pid: int, file: str, key: str) -> float:
+    """Return the last counter of this name in a file of a host's cgroup, or 0 if the kernel does not have it."""
     with suppress(machine.LabError):
-        return int(machine.run("cat", pressure).rpartition("total=")[2]) / 1e6
+        return int(machine.run("cat", f"/proc/{pid}/root/sys/fs/cgroup/{file}").rpartition(key)[2].split()[0]) / 1e6
     return 0
+
+
+def wait_until_healed(site: Site, host: str, run: Run) -> None:
+    """Wait until all is whole after a host got its power back.
+
+    A start is mostly computing, and a server has normal cores of its own. So two times do not count: while others had
+    all cores, and what slow cores added.
+    """
+    pid, factors = site.lab.host(host).pid, []
+
+    def excused() -> float:
+        factors.append(speed.slowness())
+        used = cgroup_seconds(pid, "cpu.stat", "usage_usec")
+        run.starved = cgroup_seconds(pid, "cpu.pressure", "total=")
+        run.slowed = speed.slowed_seconds(used, median(factors), len(os.sched_getaffinity(0)))
+        return run.starved + run.slowed
+
+    health.wait_until_whole(site, HEALED_SECONDS - (time.monotonic() - run.on), excused)
+    run.healed = time.monotonic()
+    excused()
 
 
 def cut_power(
@@ -89,9 +107,7 @@ def cut_power(
 
     run.load.during(events)
     # Asking all hosts costs as much as some hundred orders: not while their times are taken.
-    health.wait_until_whole(site, HEALED_SECONDS - (time.monotonic() - run.on), lambda: starved_seconds(site, host))
-    run.healed = time.monotonic()
-    run.starved = starved_seconds(site, host)
+    wait_until_healed(site, host, run)
     return run
 
 
@@ -112,6 +128,7 @@ def count(site: Site, run: Run) -> ledger.Verdict:
         "slowest_ms": load.quantile_ms(1),
         "healed_s": round(run.healed - run.on, 1),
         "starved_s": round(run.starved, 1),
+        "slowed_s": round(run.slowed, 1),
         "unaided": True,
     }
     return verdict

@@ -12,6 +12,20 @@ from statistics import quantiles
 LEAST_IDLE = 0.1
 # With fewer requests a second, a test shows too little.
 LEAST_RATE = 20.0
+# The CPU time in which a core of normal speed sums up the squares of `slowness`.
+NORMAL_SECONDS = 0.01
+
+
+def slowness() -> float:
+    """Return how many times longer than normal a core now takes for the same work. Waiting for it does not count."""
+    started = time.thread_time()
+    sum(number * number for number in range(200_000))
+    return (time.thread_time() - started) / NORMAL_SECONDS
+
+
+def slowed_seconds(cpu_seconds: float, factor: float, cores: int) -> float:
+    """Return how much sooner, at least, normal cores would have done the work of cores that are slower by a factor."""
+    return cpu_seconds / cores * (1 - 1 / max(factor, 1))
 
 
 def added_seconds(calm: Sequence[float], faulty: Sequence[float]) -> float:

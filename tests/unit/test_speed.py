@@ -25,6 +25,12 @@ def test_a_busy_machine_is_no_fault_and_a_fault_is_seen_on_it(machine: str) -> N
     assert speed.added_seconds(calm, [seconds + edge.connect_seconds() for seconds in alone]) > limit
 
 
+@pytest.mark.parametrize(("used", "factor", "slowed"), [(80, 2, 20), (80, 1, 0), (80, 0.5, 0), (0, 4, 0)])
+def test_only_computing_on_slow_cores_is_excused(used: float, factor: float, slowed: float) -> None:
+    """A host that waits for a timer gets no more time on a slow machine."""
+    assert speed.slowed_seconds(used, factor, 2) == slowed
+
+
 @pytest.mark.parametrize(
     ("idle", "taken", "rate"),
     [
