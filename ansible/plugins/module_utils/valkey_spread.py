@@ -23,6 +23,8 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Self
 
 SLOTS = 16384
+# For work that is tried only once. On a busy host, an instance can stall for many seconds.
+PATIENT_SECONDS = 60
 Reply = str | int | list["Reply"] | None
 
 

@@ -7,7 +7,12 @@ from collections.abc import Iterator
 from fnmatch import fnmatchcase
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.freehold.platform.plugins.module_utils.valkey_spread import Connection, Login, ValkeyError
+from ansible_collections.freehold.platform.plugins.module_utils.valkey_spread import (
+    PATIENT_SECONDS,
+    Connection,
+    Login,
+    ValkeyError,
+)
 
 DOCUMENTATION = r"""
 module: valkey_keys
@@ -52,7 +57,7 @@ def main() -> None:
     kept, deleted = [pattern.replace("[^", "[!") for pattern in module.params["kept"]], 0
     try:
         for port in module.params["ports"]:
-            with Connection(module.params["address"], port, login) as connection:
+            with Connection(module.params["address"], port, login, timeout=PATIENT_SECONDS) as connection:
                 if connection.info("replication")["role"] != "master":
                     continue
                 for key in _keys(connection, module.params["prefix"]):

@@ -8,7 +8,12 @@ import ssl
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.freehold.platform.plugins.module_utils.valkey_spread import Connection, Login, ValkeyError
+from ansible_collections.freehold.platform.plugins.module_utils.valkey_spread import (
+    PATIENT_SECONDS,
+    Connection,
+    Login,
+    ValkeyError,
+)
 
 DOCUMENTATION = r"""
 module: valkey_settings
@@ -58,7 +63,7 @@ def _presented(address: str, port: int, ca_file: str) -> bytes:
     """Return the certificate that an instance presents, in DER."""
     context = ssl.create_default_context(cafile=ca_file)
     with (
-        socket.create_connection((address, port), 3) as plain,
+        socket.create_connection((address, port), PATIENT_SECONDS) as plain,
         context.wrap_socket(plain, server_hostname=address) as tls,
     ):
         return tls.getpeercert(binary_form=True) or b""
@@ -68,7 +73,7 @@ def _apply(instance: dict[str, Any], login: Login, *, check: bool) -> tuple[list
     """Return the names of the settings that were changed, or would be, and whether a restart is needed."""
     applied, restart = [], False
     settings = {name: str(value) for name, value in instance["settings"].items()}
-    with Connection(instance["address"], instance["port"], login) as connection:
+    with Connection(instance["address"], instance["port"], login, timeout=PATIENT_SECONDS) as connection:
         if not check:
             before = connection.call("ACL", "LIST")
             connection.call("ACL", "LOAD")
