@@ -21,6 +21,13 @@
         tasks_from: shared
       run_once: true  # noqa: run-once[task]
 
+    # plugins/module_utils/unapplied.py explains them. They are in memory, because a reboot applies all files.
+    - name: Keep notes of changed files until they are applied
+      ansible.builtin.set_fact:
+        __site_notes: {folder: /run/freehold-unapplied, run: "{{ now(utc=true).isoformat() }}"}
+      run_once: true  # noqa: run-once[task]
+      tags: [always]
+
     - name: Mount the host's volumes on AWS before a role writes to them
       ansible.builtin.include_role:
         name: fleet
@@ -411,3 +418,20 @@
       ansible.builtin.include_role:
         name: backup
         tasks_from: service.yml
+
+- name: Finish the run
+  hosts: all
+  strategy: freehold.platform.freehold
+  force_handlers: true
+  become: true
+  any_errors_fatal: true
+  gather_facts: false
+  tags: [always]
+  tasks:
+    - name: Remove the last notes of changed files
+      freehold.platform.config_files:
+
+    - name: Keep no notes in playbooks that follow
+      ansible.builtin.set_fact:
+        __site_notes: {}
+      run_once: true  # noqa: run-once[task]

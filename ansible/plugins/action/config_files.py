@@ -35,11 +35,18 @@ class ActionModule(ActionBase):
             "directories": [dict(entry) for entry in self._task.args.get("directories") or []],
             "absent": list(self._task.args.get("absent") or []),
             "purge": list(self._task.args.get("purge") or []),
+            "notes": self._notes(task_vars),
         }
         packed = base64.b64encode(gzip.compress(json.dumps(payload).encode(), mtime=0)).decode()
         result.update(self._execute_module("freehold.platform.config_files", {"payload": packed}, task_vars=task_vars))
         result.pop("invocation", None)
         return result
+
+    def _notes(self, task_vars: dict[str, Any]) -> dict[str, str]:
+        """Return the arguments of `unapplied.Notes`, if the playbook keeps such notes."""
+        if not (notes := task_vars.get("__site_notes")):
+            return {}
+        return {**notes, "play": task_vars["ansible_play_name"], "task": self._task.get_name()}
 
     def _file(self, entry: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
         unknown = set(entry) - KEYS

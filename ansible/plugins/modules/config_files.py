@@ -16,6 +16,7 @@ import tempfile
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.freehold.platform.plugins.module_utils.unapplied import Notes
 
 DOCUMENTATION = r"""
 module: config_files
@@ -26,6 +27,7 @@ description:
   - Missing parent folders are created with the mode 0755. If an existing parent folder is closed to the readers of a
     file, the module opens it, but only if root owns it and it belongs to no package. Such a folder was created with a
     strict umask.
+  - In site.yml, a file also counts as changed if an earlier run wrote it and ended before it was applied.
 options:
   files:
     description:
@@ -70,11 +72,14 @@ class Tree:
         self._module = module
         self._payload = payload
         self._named = {entry["path"] for entry in payload["directories"]}
+        self._notes = Notes(**payload["notes"]) if payload["notes"] else None
         self.changed: list[str] = []
         self.diffs: list[dict[str, str]] = []
 
     def apply(self) -> None:
         """Create folders, write files, then remove files; in check mode, only report it."""
+        if self._notes:
+            self.changed += self._notes.take_over(check=self._module.check_mode)
         for entry in self._payload["directories"]:
             self._directory(entry)
         for entry in self._payload["files"]:
@@ -89,9 +94,15 @@ class Tree:
         ]
         for path in [*self._payload["absent"], *stale]:
             if os.path.lexists(path):
-                self.changed.append(path)
+                self._changes(path)
                 if not self._module.check_mode:
                     shutil.rmtree(path) if os.path.isdir(path) and not os.path.islink(path) else os.unlink(path)
+
+    def _changes(self, path: str) -> None:
+        """Record a path that is about to change."""
+        self.changed.append(path)
+        if self._notes and not self._module.check_mode:
+            self._notes.add(path)
 
     def _ids(self, entry: dict[str, Any]) -> tuple[int, int] | None:
         """Return uid and gid, or None in check mode if the package that creates the user is not installed yet."""
@@ -115,7 +126,7 @@ class Tree:
                 now = os.stat(folder)
                 closed = (now.st_uid, now.st_gid) == (0, 0) and not now.st_mode & stat.S_IXOTH
                 if closed and self._module.run_command(["dpkg-query", "--search", folder])[0]:
-                    self.changed.append(folder)
+                    self._changes(folder)
                     if not self._module.check_mode:
                         os.chmod(folder, FOLDER_MODE)
             folder = os.path.dirname(folder)
@@ -134,7 +145,7 @@ class Tree:
             now = os.stat(path)
             if ids == (now.st_uid, now.st_gid) and stat.S_IMODE(now.st_mode) == mode:
                 return
-        self.changed.append(path)
+        self._changes(path)
         if self._module.check_mode or ids is None:
             return
         self._make_folder(path)
@@ -145,7 +156,7 @@ class Tree:
         dest, target = entry["dest"], entry["link"]
         if os.path.islink(dest) and os.readlink(dest) == target:
             return
-        self.changed.append(dest)
+        self._changes(dest)
         if self._module.check_mode:
             return
         self._make_folder(os.path.dirname(dest))
@@ -166,7 +177,6 @@ class Tree:
             now = os.stat(dest)
             if old == data and ids == (now.st_uid, now.st_gid) and stat.S_IMODE(now.st_mode) == mode:
                 return
-        self.changed.append(dest)
         if not entry["secret"] and old != data:
             self.diffs.append(
                 {
@@ -177,6 +187,7 @@ class Tree:
                 }
             )
         if self._module.check_mode or ids is None:
+            self._changes(dest)
             return
         folder = os.path.dirname(dest)
         self._make_folder(folder)
@@ -196,6 +207,7 @@ class Tree:
                     self._module.fail_json(
                         msg=f"{dest} was not changed, `{entry['validate']}` refuses it: {(err or out).strip()}"
                     )
+            self._changes(dest)
             os.replace(temporary, dest)
             if entry["audit"] and old != data:
                 syslog.openlog("freehold-audit")
@@ -217,7 +229,7 @@ def main() -> None:
     units = any(path.startswith(UNIT_FOLDERS) for path in tree.changed)
     if units and not module.check_mode and os.path.isdir("/run/systemd/system"):
         module.run_command(["systemctl", "daemon-reload"], check_rc=True)
-    module.exit_json(changed=bool(tree.changed), changed_files=tree.changed, diff=tree.diffs)
+    module.exit_json(changed=bool(tree.changed), changed_files=list(dict.fromkeys(tree.changed)), diff=tree.diffs)
 
 
 if __name__ == "__main__":
