@@ -14,6 +14,7 @@ import time
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.freehold.platform.plugins.module_utils.hidden import hide_only_passwords
 from ansible_collections.freehold.platform.plugins.module_utils.rabbitmq_spread import Api, ApiError
 
 DOCUMENTATION = r"""
@@ -363,6 +364,7 @@ def main() -> None:
         },
         supports_check_mode=True,
     )
+    hide_only_passwords(module)
     actions: list[str] = []
     try:
         definitions = Definitions(module)

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.freehold.platform.plugins.module_utils.hidden import hide_only_passwords
 from ansible_collections.freehold.platform.plugins.module_utils.valkey_spread import (
     Connection,
     Login,
@@ -137,6 +138,7 @@ def main() -> None:
         },
         supports_check_mode=True,
     )
+    hide_only_passwords(module)
     login = Login(module.params["user"], module.params["password"], module.params["ca_file"])
     for instance in module.params["instances"]:
         if not module.check_mode:

@@ -8,6 +8,7 @@ import ssl
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.freehold.platform.plugins.module_utils.hidden import hide_only_passwords
 from ansible_collections.freehold.platform.plugins.module_utils.valkey_spread import (
     PATIENT_SECONDS,
     Connection,
@@ -123,6 +124,7 @@ def main() -> None:
         },
         supports_check_mode=True,
     )
+    hide_only_passwords(module)
     login = Login(module.params["user"], module.params["password"], module.params["ca_file"])
     applied: dict[str, list[str]] = {}
     restart: list[str] = []
