@@ -18,7 +18,7 @@ def test_only_a_question_asked_after_the_limit_can_fail(monkeypatch: pytest.Monk
         clock.now += 70
         return answers.pop(0)
 
-    clock = SimpleNamespace(now=0, monotonic=lambda: clock.now, sleep=lambda _: None)
+    clock: SimpleNamespace = SimpleNamespace(now=0, monotonic=lambda: clock.now, sleep=lambda _: None)
     monkeypatch.setattr(health, "time", clock)
     monkeypatch.setattr(watch, "time", clock)
     monkeypatch.setattr(health, "complaints", ask)
