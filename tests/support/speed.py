@@ -46,9 +46,11 @@ def bearable_rate(idle: float, share: float, taken: Mapping[float, float]) -> fl
         return 0
     (fewer, first), (most, second) = sorted(taken.items())
     room = share * idle
-    # A rate that left nothing idle may need much more than it got, so it says nothing about further requests.
-    if room < first or idle - second < LEAST_IDLE / 2:
+    if room < first:
         return fewer * room / first
+    # A rate that left nothing idle may need much more than it got, so it is only an upper limit.
+    if idle - second < LEAST_IDLE / 2:
+        return min(fewer * room / max(first, 0.01), most * share)
     return fewer + (most - fewer) * (room - first) / max(second - first, 0.01)
 
 

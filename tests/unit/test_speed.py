@@ -25,6 +25,11 @@ def test_a_busy_machine_is_no_fault_and_a_fault_is_seen_on_it(machine: str) -> N
     assert speed.added_seconds(calm, [seconds + edge.connect_seconds() for seconds in alone]) > limit
 
 
+def test_a_rate_that_left_nothing_idle_is_not_borne() -> None:
+    """By chance, the lower rate seemed to cost almost nothing."""
+    assert speed.bearable_rate(0.73, 0.6, {20: 0.11, 50: 0.73}) == pytest.approx(30)
+
+
 @pytest.mark.parametrize(("used", "factor", "slowed"), [(80, 2, 20), (80, 1, 0), (80, 0.5, 0), (0, 4, 0)])
 def test_only_computing_on_slow_cores_is_excused(used: float, factor: float, slowed: float) -> None:
     """A host that waits for a timer gets no more time on a slow machine."""
