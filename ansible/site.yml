@@ -284,7 +284,7 @@
   gather_facts: false
   tasks:
     - name: Configure the realm
-      ansible.builtin.include_role:
+      ansible.builtin.import_role:
         name: keycloak
         tasks_from: realm.yml
 
@@ -415,7 +415,7 @@
   gather_facts: false
   tasks:
     - name: Prepare the places and start the timers
-      ansible.builtin.include_role:
+      ansible.builtin.import_role:
         name: backup
         tasks_from: service.yml
 
@@ -428,10 +428,7 @@
   gather_facts: false
   tags: [always]
   tasks:
+    # The result replaces the settings of the notes, so playbooks that follow keep none.
     - name: Remove the last notes of changed files
       freehold.platform.config_files:
-
-    - name: Keep no notes in playbooks that follow
-      ansible.builtin.set_fact:
-        __site_notes: {}
-      run_once: true  # noqa: run-once[task]
+      register: __site_notes

@@ -44,7 +44,7 @@ class ActionModule(ActionBase):
 
     def _notes(self, task_vars: dict[str, Any]) -> dict[str, str]:
         """Return the arguments of `unapplied.Notes`, if the playbook keeps such notes."""
-        if not (notes := task_vars.get("__site_notes")):
+        if "folder" not in (notes := task_vars.get("__site_notes", {})):
             return {}
         return {**notes, "play": task_vars["ansible_play_name"], "task": self._task.get_name()}
 
