@@ -288,7 +288,7 @@
         name: keycloak
         tasks_from: realm.yml
 
-- name: Start the services on the app hosts
+- name: Configure Podman
   hosts: app
   strategy: freehold.platform.freehold
   force_handlers: true
@@ -297,7 +297,25 @@
   gather_facts: false
   roles:
     - role: podman
+
+- name: Configure the host proxy on the app hosts that are no ops hosts
+  hosts: [app, "!identity", "!registry", "!jaeger", "!loki", "!grafana", "!autoscaler"]
+  strategy: freehold.platform.freehold
+  force_handlers: true
+  become: true
+  any_errors_fatal: true
+  gather_facts: false
+  roles:
     - role: host_proxy
+
+- name: Start the services on the app hosts
+  hosts: app
+  strategy: freehold.platform.freehold
+  force_handlers: true
+  become: true
+  any_errors_fatal: true
+  gather_facts: false
+  roles:
     - role: service
 
 - name: Replace replicas that run with outdated settings or secrets, one host at a time
