@@ -1,26 +1,31 @@
 #!/usr/bin/python3 -I
-"""Run Patroni so that it understands etcd's error messages.
+"""Run Patroni so that it understands etcd's error messages, and logs one line for a client that has left.
 
 An etcd whose JSON gateway is of version 2, such as Debian's, puts the reason of an error into `message`, but Patroni
 before 4.1 looks for `error`. So it does not recognise "user name is empty", the error for a request without a token.
 Patroni can lose its token when two of its threads log in at the same time, and then it never logs in again. Such a
 primary keeps running while all members answer it, and is demoted as soon as another member dies.
 
-Patroni 4.1 reads both fields (patroni/dcs/etcd3.py, _raise_for_data). There this program changes nothing.
+Patroni 4.1 reads both fields (patroni/dcs/etcd3.py, _raise_for_data).
+
+A health check closes its connection if a busy Patroni answers late. A traceback for each would slow it down further.
 """
 
 from __future__ import annotations
 
+import ssl
+import sys
 from typing import Any
 
 
 def main() -> None:
     """Run Patroni with this program's arguments."""
-    # Imported here because the process that starts PostgreSQL also loads this file, and needs neither.
+    # Imported here because the process that starts PostgreSQL also loads this file, and needs none of them.
     from patroni import __main__ as patroni  # noqa: PLC0415
+    from patroni import api  # noqa: PLC0415
     from patroni.dcs import etcd3  # noqa: PLC0415
 
-    raise_for_data = etcd3._raise_for_data
+    raise_for_data, log_traceback = etcd3._raise_for_data, api.RestApiServer.handle_error
 
     def raise_for_answer(data: Any, status_code: int | None = None) -> Exception:  # noqa: ANN401  (text, or JSON of any kind)
         if isinstance(data, dict) and "message" in data:
@@ -28,7 +33,14 @@ def main() -> None:
         error: Exception = raise_for_data(data, status_code)
         return error
 
+    def handle_error(server: object, request: object, client: tuple[str, int]) -> None:
+        if isinstance(sys.exception(), ConnectionResetError | BrokenPipeError | ssl.SSLEOFError):
+            api.logger.warning("%s closed its connection before the answer", client[0])
+        else:
+            log_traceback(server, request, client)
+
     etcd3._raise_for_data = raise_for_answer
+    api.RestApiServer.handle_error = handle_error
     patroni.main()
 
 

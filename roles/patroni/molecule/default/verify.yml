@@ -87,14 +87,27 @@
         method: OPTIONS
         status_code: "{{ 200 if inventory_hostname == patroni_primary else 503 }}"
 
-    - name: Check that an interrupted health check leaves no traceback in the journal
-      ansible.builtin.shell: |
-        since=$(date +%s)
-        for try in 1 2 3; do
-          curl --silent --show-error --output /dev/null {{ patroni_shown }} -X OPTIONS {{ patroni_url }}/replica
-        done
-        sleep 1
-        ! journalctl --unit patroni --since "@$since" --grep Traceback --quiet
+    - name: Check that health checks leave no traceback in the journal, even an interrupted one
+      ansible.builtin.shell:
+        cmd: |
+          since=$(date +%s)
+          for try in 1 2 3; do
+            curl --silent --show-error --output /dev/null {{ patroni_shown }} -X OPTIONS {{ patroni_url }}/replica
+          done
+          python3 - <<'END'
+          import socket, ssl, struct, time
+          tls = ssl.create_default_context(cafile="{{ topology_ca_file }}")
+          tls.load_cert_chain("{{ topology_pki_dir }}/patroni.pem")
+          with tls.wrap_socket(socket.create_connection(("{{ address }}", 8008)), server_hostname="localhost") as check:
+              check.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+              check.sendall(b"OPTIONS /replica")
+              time.sleep(3)
+          END
+          for try in $(seq 30); do
+            sleep 1
+            journalctl --unit patroni --since "@$since" --grep 'closed its connection' --quiet && break
+          done || exit 1
+          ! journalctl --unit patroni --since "@$since" --grep Traceback --quiet
       changed_when: false
 
     - name: Check that a read without a certificate is refused
