@@ -132,6 +132,24 @@ def test_lines_written_while_no_victorialogs_runs_are_all_there_afterwards(site:
     assert numbers == [f"{n:06}" for n in range(MANY)]
 
 
+@pytest.mark.slow("half a minute", "watching")
+def test_a_host_says_why_it_cannot_send_and_tries_seldom(site: Site) -> None:
+    """The runbooks look for the reason in the journal. Each attempt costs as much CPU time as sending a batch."""
+    host, keeper = site.groups["data"][0], site.groups["loki"][0]
+    count = f"sudo syslog-ng-ctl stats prometheus | grep 'event_retries_total.*{keeper}#'"
+    began = time.time()
+    try:
+        site.ask(keeper, "sudo systemctl stop victorialogs")
+        # Until a batch is full, each new line may start an attempt.
+        site.ask(host, "seq 3000 | systemd-cat; sleep 10")
+        full = time.monotonic()
+        before, after = map(int, site.ask(host, f"{count}; sleep 20; {count}").split()[1::2])
+        assert 1 <= after - before <= 1 + (time.monotonic() - full) / 5
+    finally:
+        site.ask(keeper, "sudo systemctl start victorialogs")
+    assert "status_code='503'" in site.ask(host, f"sudo journalctl -u syslog-ng --since=@{began:.0f}")
+
+
 def test_only_hosts_write_logs_and_only_prometheus_reads_them(site: Site) -> None:
     """Another certificate of the same authority is refused, and whoever has none is not heard."""
     keeper, data = site.groups["loki"][0], site.groups["data"][0]
