@@ -81,7 +81,7 @@ PARTS: dict[str, Part] = {
         "an instance of the simulator that serves as an app host of the lab",
         _in_lab("aws-host", "tests/operations"),
     ),
-    "watching": Part("alerts, logs, traces and every dashboard panel", _in_lab("watching", "tests/system")),
+    "watching": Part("alerts, runbooks, logs, traces and dashboards", _in_lab("watching", "tests/system")),
     "services": Part(
         "a service of your own, a rollback, images that fail, identity providers that fail",
         _in_lab("services", "tests/system", "tests/operations"),

@@ -116,7 +116,7 @@ def main() -> None:
         for name in module.params["absent"]:
             swift.delete(name)
     except (OSError, http.client.HTTPException) as error:
-        module.fail_json(msg=f"Swift: {error}. Look at `journalctl -u swift -u swift-gateway` on the data hosts.")
+        module.fail_json(msg=f"Swift: {error}. Look at `sudo journalctl -u swift -u swift-gateway` on the data hosts.")
     module.exit_json(changed=bool(swift.did), did=swift.did)
 
 
