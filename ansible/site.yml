@@ -298,7 +298,7 @@
   roles:
     - role: podman
 
-- name: Configure the host proxy on the app hosts that are no ops hosts
+- name: Configure the host proxy on the remaining app hosts
   hosts: [app, "!identity", "!registry", "!jaeger", "!loki", "!grafana", "!autoscaler"]
   strategy: freehold.platform.freehold
   force_handlers: true
