@@ -43,7 +43,7 @@ def filled(site: Site, command: str) -> str:
     return re.sub(rf"\b({'|'.join(examples)})\b(?!=)", lambda found: examples[found[1]], command)
 
 
-@pytest.mark.parametrize("command", list(filter(ON_HOST.match, LOOKS)))
+@pytest.mark.parametrize("command", [code for code in LOOKS if ON_HOST.match(code)])
 def test_a_command_works_on_a_host(site: Site, command: str) -> None:
     script, shell = filled(site, command), "bash"
     if command.startswith("etcdctl"):
@@ -67,7 +67,7 @@ def test_a_command_works_on_a_host(site: Site, command: str) -> None:
     pytest.fail("\n".join(failures))
 
 
-@pytest.mark.parametrize("command", list(filter(ON_CONTROLLER.match, LOOKS)))
+@pytest.mark.parametrize("command", [code for code in LOOKS if ON_CONTROLLER.match(code)])
 def test_a_command_works_on_the_controller(site: Site, command: str) -> None:
     shell = ["sh", "-c", filled(site, command)]
     done = subprocess.run(shell, capture_output=True, text=True, check=False, cwd=ROOT, timeout=PATIENCE_SECONDS)
