@@ -134,7 +134,7 @@ def test_lines_written_while_no_victorialogs_runs_are_all_there_afterwards(site:
 
 @pytest.mark.slow("half a minute", "watching")
 def test_a_host_says_why_it_cannot_send_and_tries_seldom(site: Site) -> None:
-    """The runbooks look for the reason in the journal. Each attempt costs as much CPU time as sending a batch."""
+    """The runbooks look for the reason in the journal. Each attempt formats a whole batch again."""
     host, keeper = site.groups["data"][0], site.groups["loki"][0]
     count = f"sudo syslog-ng-ctl stats prometheus | grep 'event_retries_total.*{keeper}#'"
     began = time.time()
