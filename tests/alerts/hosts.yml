@@ -219,6 +219,37 @@ tests:
       - eval_time: 20m
         alertname: HostCpuBusy
         exp_alerts: []
+  - name: "UnitDown: also between tries, but not for a short stop or a service"
+    interval: 1m
+    input_series:
+      - {series: 'unit_down{instance="node1", zone="a", unit="jaeger-bound.service"}', values: '1x7 stale 1x20'}
+      - {series: 'unit_down{instance="node1", zone="a", unit="keepalived.service"}', values: '1x10 stale'}
+      - {series: 'unit_down{instance="node1", zone="a", unit="svc-shop.mail.service"}', values: '1x30'}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: UnitDown, exp_alerts: []}
+      - eval_time: 16m
+        alertname: UnitDown
+        exp_alerts:
+          - exp_labels: {instance: node1, zone: a, unit: jaeger-bound.service, severity: warning}
+            exp_annotations:
+              dashboard: "/d/freehold-hosts?var-host=node1"
+              runbook: "docs/runbooks/UnitDown.md"
+              summary: "node1: jaeger-bound.service has failed or is stopped (unit_down is 1)."
+  - name: "UnitKeepsCrashing: not for the restarts after a boot"
+    interval: 1m
+    input_series:
+      - {series: 'unit_recent_restarts{instance="node1", zone="a", unit="swift.service"}', values: '2x60'}
+      - {series: 'unit_recent_restarts{instance="node1", zone="a", unit="keycloak.service"}', values: '9x20 stale'}
+    alert_rule_test:
+      - {eval_time: 19m, alertname: UnitKeepsCrashing, exp_alerts: []}
+      - eval_time: 41m
+        alertname: UnitKeepsCrashing
+        exp_alerts:
+          - exp_labels: {instance: node1, zone: a, unit: swift.service, severity: warning}
+            exp_annotations:
+              dashboard: "/d/freehold-hosts?var-host=node1"
+              runbook: "docs/runbooks/UnitDown.md"
+              summary: "node1: swift.service keeps crashing (restarts in 15 minutes: 2)."
   - name: "HostFiguresOld: the metrics are not updated"
     interval: 15s
     input_series:

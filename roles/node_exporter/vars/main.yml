@@ -16,6 +16,7 @@ __node_exporter_files:
   - {copy: host-figures, dest: "{{ __node_exporter_figures_command }}", mode: "0755"}
   - {copy: host-figures.awk, dest: "{{ __node_exporter_figures_command }}.awk"}
   - {copy: host-clock.awk, dest: "{{ __node_exporter_figures_command | dirname }}/host-clock.awk"}
+  - {copy: host-units, dest: "{{ __node_exporter_figures_command | dirname }}/host-units", mode: "0755"}
   - {src: host-figures.service.j2, dest: /etc/systemd/system/host-figures.service}
   - {module_utils: served_certificates.py, dest: "{{ __node_exporter_certificates_command }}", mode: "0755"}
   - {src: host-certificates.service.j2, dest: /etc/systemd/system/host-certificates.service}

@@ -48,6 +48,24 @@ groups:
             Prometheus (up is {{ $value }}).
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts?var-host={{ $labels.instance }}"
           runbook: docs/runbooks/TargetDown.md
+      # Services have alerts of their own. A timer's unit does not count as failed during its next try.
+      - alert: UnitDown
+        expr: max by (instance, zone, unit) (max_over_time(unit_down{unit!~"svc-.*"}[3m]))
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: {{ $labels.unit }} has failed or is stopped (unit_down is {{ $value }})."
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts?var-host={{ $labels.instance }}"
+          runbook: docs/runbooks/UnitDown.md
+      # The metric looks back 15 minutes, so this takes at least three crashes.
+      - alert: UnitKeepsCrashing
+        expr: max by (instance, zone, unit) (unit_recent_restarts)
+        for: 40m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: {{ $labels.unit }} keeps crashing (restarts in 15 minutes: {{ $value }})."
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts?var-host={{ $labels.instance }}"
+          runbook: docs/runbooks/UnitDown.md
       - alert: HostDiskFull
         expr: max by (instance, zone, mountpoint) (instance:filesystem_used:ratio) > 0.8
         for: 1m
