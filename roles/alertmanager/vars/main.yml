@@ -15,6 +15,7 @@ __alertmanager_files:
   - {src: web.yml.j2, dest: "{{ __alertmanager_web_file }}", group: prometheus, mode: "0640"}
   - {src: cluster.yml.j2, dest: "{{ __alertmanager_cluster_file }}", group: prometheus, mode: "0640"}
   - {src: default.j2, dest: /etc/default/prometheus-alertmanager}
+  - {src: restart.conf.j2, dest: /etc/systemd/system/prometheus-alertmanager.service.d/restart.conf}
   # Addresses of webhooks may contain tokens, and those of chats always do.
   - src: alertmanager.yml.j2
     dest: /etc/prometheus/alertmanager.yml

@@ -1,10 +1,11 @@
 ---
 # Golden images are built with this file alone, so it must not need other hosts or secrets.
 # The weight applies at once, the nice value when HAProxy next starts.
-- name: Give HAProxy priority
+- name: Give HAProxy priority, and keep it running
   freehold.platform.config_files:
     files:
       - {src: priority.conf.j2, dest: /etc/systemd/system/haproxy.service.d/priority.conf}
+      - {src: restart.conf.j2, dest: /etc/systemd/system/haproxy.service.d/restart.conf}
 
 - name: Install HAProxy
   freehold.platform.packages:

@@ -16,6 +16,7 @@ __keepalived_files:
   - {copy: haproxy-answers, dest: "{{ __keepalived_check }}", mode: "0755"}
   - {src: haproxy-answers.service.j2, dest: /etc/systemd/system/haproxy-answers.service}
   - {src: priority.conf.j2, dest: /etc/systemd/system/keepalived.service.d/priority.conf}
+  - {src: restart.conf.j2, dest: /etc/systemd/system/keepalived.service.d/restart.conf}
 __keepalived_vip_files:
   - src: keepalived.conf.j2
     dest: /etc/keepalived/keepalived.conf

@@ -22,4 +22,5 @@
   freehold.platform.config_files:
     files:
       - {src: exporter.j2, dest: /etc/default/prometheus-redis-exporter, mode: "0600", secret: true}
+      - {src: exporter.conf.j2, dest: /etc/systemd/system/prometheus-redis-exporter.service.d/freehold.conf}
   notify: Restart the Valkey exporter
