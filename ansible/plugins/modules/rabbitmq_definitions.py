@@ -15,6 +15,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.freehold.platform.plugins.module_utils.hidden import hide_only_passwords
+from ansible_collections.freehold.platform.plugins.module_utils.rabbitmq_commands import run
 from ansible_collections.freehold.platform.plugins.module_utils.rabbitmq_spread import Api, ApiError
 
 DOCUMENTATION = r"""
@@ -205,7 +206,7 @@ class Definitions:
             with os.fdopen(descriptor, "w", encoding="utf-8") as file:
                 json.dump(definitions, file)
             os.chown(path, owner.pw_uid, owner.pw_gid)
-            self._module.run_command([CONTROL, "import_definitions", path], check_rc=True)
+            run(self._module, CONTROL, "import_definitions", path)
         finally:
             os.unlink(path)
 

@@ -11,6 +11,7 @@ from collections.abc import Callable
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.freehold.platform.plugins.module_utils.rabbitmq_commands import HOME, run
 from ansible_collections.freehold.platform.plugins.module_utils.rabbitmq_spread import Api, ApiError, Queue
 
 DOCUMENTATION = r"""
@@ -103,7 +104,6 @@ actions:
 """
 
 UNIT = "rabbitmq-server"
-HOME = "/var/lib/rabbitmq"
 SPREAD = "freehold-rabbitmq-spread"
 COOKIE = f"{HOME}/.erlang.cookie"
 CONTROL = "/usr/sbin/rabbitmqctl"
@@ -184,7 +184,7 @@ class Node:
         if self._module.check_mode:
             return
         self._until(self._whole, "was not restarted, because not every queue has all its members")
-        self._module.run_command(["rabbitmq-upgrade", "drain"], check_rc=True)
+        self._run("rabbitmq-upgrade", "drain")
         code, _, err = self._module.run_command(["systemctl", "restart", UNIT])
         if code:
             self._module.fail_json(msg=f"{self.name} does not start again: {self._log() or err}")
@@ -233,7 +233,7 @@ class Node:
         """Make the node load its certificates again. Established connections keep the old ones."""
         self.actions.append("reloaded its certificates")
         if self.running and not self._module.check_mode:
-            self._module.run_command([CONTROL, "eval", "ssl:clear_pem_cache()."], check_rc=True)
+            self._run(CONTROL, "eval", "ssl:clear_pem_cache().")
 
     def _make_way(self) -> None:
         """Remove the previous node of this host from the cluster, and fail rather than create a second cluster."""
@@ -263,7 +263,7 @@ class Node:
 
     def _forget(self, peer: str, name: str) -> None:
         """Remove a stopped node from the cluster and from its queues, through a running one."""
-        self._module.run_command([CONTROL, "--node", f"rabbit@{peer}", "forget_cluster_node", name], check_rc=True)
+        self._run(CONTROL, "--node", f"rabbit@{peer}", "forget_cluster_node", name)
 
     def _forget_gone(self) -> None:
         """Remove nodes from the cluster whose hosts are no longer in `addresses`, if all others run."""
@@ -298,12 +298,7 @@ class Node:
         return True
 
     def _run(self, *command: str) -> str:
-        """Return the output of one of the broker's programs; raises ApiError if it fails."""
-        # Not all programs have a wrapper that finds the Erlang cookie.
-        code, out, err = self._module.run_command(list(command), environ_update={"HOME": HOME})
-        if code:
-            raise ApiError(f"{os.path.basename(command[0])}: {(err or out).strip()[-300:]}")
-        return str(out)
+        return str(run(self._module, *command))
 
     def _first_running(self) -> str:
         """Return the first host whose broker answers; raise ApiError if none does."""
