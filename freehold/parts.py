@@ -137,7 +137,10 @@ PARTS: dict[str, Part] = {
     "drills-hosts": Part(
         "hosts that are updated or replaced during requests", _in_lab("drills-hosts", "tests/drills", layout="three")
     ),
-    "crashes": Part("programs that are killed or stay down", _in_lab("crashes", "tests/system", layout="three")),
+    "crashes": Part(
+        "programs that are killed or stay down, and full disks",
+        _in_lab("crashes", "tests/system", "tests/chaos", layout="three"),
+    ),
     "overload": Part("orders while all hosts lack CPU time", _in_lab("overload", "tests/chaos", layout="three")),
     "rotation": Part(
         "certificates that expire, and a new authority, during requests",

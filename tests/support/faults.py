@@ -92,7 +92,8 @@ def filled(site: Site, host: str, folder: str, left: float) -> Iterator[None]:
     file = f"{folder}/{FILLING}"
     size = f"$(stat --file-system --format='%a %b %S' {folder} | awk '{{printf \"%.0f\", ($1 - $2 * {left}) * $3}}')"
     try:
-        site.ask(host, f"sudo fallocate --length {size} {file}")
+        # Others write meanwhile, so the last blocks may be gone.
+        site.ask(host, f"sudo fallocate --length {size} {file} || [ $(stat --file-system --format=%a {folder}) = 0 ]")
         yield
     finally:
         insist(site, [host], f"sudo rm --force {file}")
