@@ -12,9 +12,9 @@ if [ -e "$drop_in/10-freehold.conf" ] && systemctl --quiet is-active haproxy; th
     touch "$run/taken-over"
     systemctl start host-proxy
     rm "$run/taken-over"
-    # The package's unit would start the service again when the last connection has ended.
+    # The package's unit would cut the connections to PostgreSQL after 90 s, and start the service again.
     install -d /run/systemd/system/haproxy.service.d
-    printf '[Service]\nRestart=no\n' > /run/systemd/system/haproxy.service.d/ended.conf
+    printf '[Service]\nRestart=no\nTimeoutStopSec=1d\n' > /run/systemd/system/haproxy.service.d/ended.conf
     rm -r "$drop_in"
     systemctl daemon-reload
     systemctl kill --kill-whom=main --signal=USR1 haproxy

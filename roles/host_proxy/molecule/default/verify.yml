@@ -209,6 +209,9 @@
               echo 1 > /run/haproxy/server-state
               mkdir -p /etc/systemd/system/haproxy.service.d
               echo '[Service]' > /etc/systemd/system/haproxy.service.d/10-freehold.conf
+              # Stands for systemd's default of 90 s.
+              mkdir -p /run/systemd/system/haproxy.service.d
+              printf '[Service]\nTimeoutStopSec=1\n' > /run/systemd/system/haproxy.service.d/00-verify.conf
           changed_when: true
 
         - name: Stop the host proxy for the HAProxy service
@@ -252,9 +255,21 @@
                 {{ host_proxy_url }}/health; done
           changed_when: true
 
+        - name: Keep a connection open, as a pool of database connections does
+          ansible.builtin.command: >-
+            systemd-run --unit=verify-pool --collect --property=RuntimeMaxSec=600
+            sh -c "(echo prompt; while sleep 1; do echo; done) | socat - UNIX-CONNECT:/run/haproxy/admin.sock"
+          changed_when: true
+
         - name: Run the role again
           ansible.builtin.include_role:
             name: host_proxy
+
+        - name: Check that the HAProxy service waits for that connection, and close it
+          ansible.builtin.shell: sleep 3; systemctl is-active haproxy; systemctl stop verify-pool
+          changed_when: true
+          register: host_proxy_waiting
+          failed_when: host_proxy_waiting.stdout != 'deactivating'
 
         - name: Wait until the HAProxy service has finished its connections  # noqa: command-instead-of-module
           ansible.builtin.command: systemctl is-active haproxy
