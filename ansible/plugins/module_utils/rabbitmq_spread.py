@@ -4,8 +4,6 @@
 A timer runs this on every broker. A node only adds itself as a member, and only takes the leadership of its own queues,
 both while every member of the queue is up. So nodes never work against each other. The role's modules import the client
 from here.
-
-If the queues cannot be listed because this broker is broken, the program ends it.
 """
 
 from __future__ import annotations
@@ -29,11 +27,6 @@ QUEUES = "/usr/lib/rabbitmq/bin/rabbitmq-queues"
 # After a start, the members on this node need some seconds to catch up. The program waits for that, rather than for its
 # next run.
 WAIT_SECONDS, PAUSE_SECONDS = 45, 2
-# A full disk can end Mnesia, the broker's list of queues and users. The broker then runs on, but serves nobody.
-END_IF_BROKEN = (
-    "mnesia:system_info(is_running) =:= no andalso rabbit:is_running() andalso not rabbit_khepri:is_enabled() "
-    "andalso element(1, timer:apply_after(2000, erlang, halt, [1]))."
-)
 
 
 class ApiError(Exception):
@@ -200,15 +193,6 @@ def take(api: Api, config: dict[str, Any]) -> bool:
     return False
 
 
-def end_if_broken() -> None:
-    """End this broker if its Mnesia has stopped. systemd starts it again."""
-    try:
-        if run(CONTROL, "eval", END_IF_BROKEN) == "ok":
-            print("<3>The broker restarts, because its database Mnesia has stopped.", flush=True)
-    except ApiError as error:
-        print(f"<4>{error}", file=sys.stderr)
-
-
 def main() -> int:
     """Take the memberships and leaderships of this node. With --show, print where members and leaders are, as JSON."""
     parser = argparse.ArgumentParser(description=__doc__)
@@ -232,8 +216,6 @@ def main() -> int:
         if arguments.show or time.monotonic() > give_up:
             if problem:
                 print(f"<4>{problem}", file=sys.stderr)
-                if problem.status == http.client.INTERNAL_SERVER_ERROR and not arguments.show:
-                    end_if_broken()
             return 0
         time.sleep(PAUSE_SECONDS)
 

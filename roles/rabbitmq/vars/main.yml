@@ -9,6 +9,10 @@ __rabbitmq_open_files: 20000
 # opens them.
 __rabbitmq_stream_ports: [6000, 6100]
 __rabbitmq_wal_mb: 64
+# Free disk space. It is less than that at which publishers wait, so that consumers can still empty the queues.
+__rabbitmq_stop_below_mb: "{{ [2 * __rabbitmq_wal_mb, rabbitmq_disk_free_limit_mb | int // 2] | min }}"
+# A start copies the log.
+__rabbitmq_start_from_mb: "{{ __rabbitmq_stop_below_mb | int + __rabbitmq_wal_mb }}"
 
 # Hosts of the tier `broker` come last. So the leaders of the first queues stay in place when such hosts are added or
 # removed.
@@ -138,6 +142,7 @@ __rabbitmq_files:
   - {src: rabbitmq-env.conf.j2, dest: /etc/rabbitmq/rabbitmq-env.conf}
   - {src: distribution.config.j2, dest: /etc/rabbitmq/distribution.config, group: rabbitmq, mode: "0640"}
   - {src: advanced.config.j2, dest: /etc/rabbitmq/advanced.config, group: rabbitmq, mode: "0640"}
+  - {src: disk-guard.script.j2, dest: /etc/rabbitmq/disk-guard.script}
   - {content: "[rabbitmq_management, rabbitmq_prometheus].\n", dest: /etc/rabbitmq/enabled_plugins}
   - content: "{{ rabbitmq_erlang_cookie }}"
     dest: /var/lib/rabbitmq/.erlang.cookie
