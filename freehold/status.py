@@ -189,8 +189,16 @@ def _add_leaders(status: Status, answers: Answers) -> None:
         wrong = sorted({view["state"] for view in views} - {"ok"})
         if _runs(status, "valkey") and (wrong or not led):
             status.problems.append(f"Valkey {cluster}: {', '.join(wrong) or 'no answer'}")
+    _add_queues(status, answers)
+
+
+def _add_queues(status: Status, answers: Answers) -> None:
+    """Add who leads each queue, and the queues that lack a copy."""
     brokers = {name.replace(".", "-"): name for name in status.hosts}
-    for queue in next(_each(answers, "rabbitmq"), []):
+    queues = next(_each(answers, "rabbitmq"), [])
+    if lacking := sorted(queue["queue"] for queue in queues if queue["online"] < queue["members"]):
+        status.problems.append(f"RabbitMQ: these queues lack a copy: {', '.join(lacking)}")
+    for queue in queues:
         broker = str(queue["leader"]).rpartition("@")[2].partition(".")[0]
         status.queues[queue["queue"]] = brokers.get(broker, broker)
     if _runs(status, "rabbitmq") and not any(isinstance(one.get("rabbitmq"), list) for one in answers.values()):

@@ -100,7 +100,7 @@ ANSWERS = {
         "valkey": {
             name: {"state": "ok", "nodes": [{"address": "192.0.2.12", "primary": ""}]} for name in ("sessions", "cache")
         },
-        "rabbitmq": [{"queue": "orders", "leader": "rabbit@data1.lab"}],
+        "rabbitmq": [{"queue": "orders", "leader": "rabbit@data1.lab", "members": 1, "online": 1}],
     },
 }
 
@@ -154,6 +154,11 @@ def test_status_names_the_leaders() -> None:
             "data1: its update has not ended, or it is drained. If no update runs, resume it",
         ),
         ("ops1", ANSWERS["ops1"] | {"alerts": []}, "Prometheus: its rules are not evaluated"),
+        (
+            "data1",
+            ANSWERS["data1"] | {"rabbitmq": [{"queue": "orders", "leader": "rabbit@data1", "members": 3, "online": 2}]},
+            "RabbitMQ: these queues lack a copy: orders",
+        ),
     ],
 )
 def test_what_is_wrong_is_in_the_exit_status(host: str, answer: dict[str, Any], problem: str) -> None:

@@ -27,6 +27,8 @@ QUEUES = "/usr/lib/rabbitmq/bin/rabbitmq-queues"
 # After a start, the members on this node need some seconds to catch up. The program waits for that, rather than for its
 # next run.
 WAIT_SECONDS, PAUSE_SECONDS = 45, 2
+# The states of a member that runs and has loaded its data.
+UP = frozenset({"leader", "follower", "await_condition", "pre_vote", "candidate"})
 
 
 class ApiError(Exception):
@@ -75,6 +77,18 @@ class Api:
 
     def quorum_queues(self, vhost: str) -> list[Queue]:
         """Return the quorum queues of a virtual host."""
+        return [self.verified(queue) for queue in self.listed_queues(vhost)]
+
+    def verified(self, queue: Queue) -> Queue:
+        """Return a listed queue with those members online that really are."""
+        if not queue.whole:
+            return queue  # the broker would wait for the node that is down
+        members = self.get("queues", "quorum", queue.vhost, queue.name, "status")
+        online = frozenset(member["Node Name"] for member in members if member["Raft State"] in UP)
+        return dataclasses.replace(queue, online=online)
+
+    def listed_queues(self, vhost: str) -> list[Queue]:
+        """Return the quorum queues with one request. Here a crashed member counts as online, if its node runs."""
         listed = self.get("queues", vhost, query="?disable_stats=true&enable_queue_totals=true")
         return [Queue.parse(entry) for entry in listed if entry.get("type") == "quorum"]
 
@@ -178,8 +192,8 @@ def show(api: Api, config: dict[str, Any]) -> dict[str, Any]:
 def take(api: Api, config: dict[str, Any]) -> bool:
     """Take the memberships and leaderships that this node can take now; return whether it lacked none."""
     node = config["node"]
-    queues = [queue for vhost in config["vhosts"] for queue in api.quorum_queues(vhost)]
-    if joins := to_join(queues, node):
+    queues = [queue for vhost in config["vhosts"] for queue in api.listed_queues(vhost)]
+    if joins := [queue for queue in to_join(queues, node) if api.verified(queue).whole]:
         for queue in joins:
             run(QUEUES, "add_member", "--vhost", queue.vhost, queue.name, node)
             print(f"<5>{queue.name}: {node} became a member", flush=True)
@@ -187,7 +201,8 @@ def take(api: Api, config: dict[str, Any]) -> bool:
     mine = [(queue["vhost"], queue["name"]) for queue in config["queues"] if queue["node"] == node]
     if all(queue.leader == node for queue in queues if (queue.vhost, queue.name) in mine):
         return True
-    if moves := to_lead(queues, node, mine, api.running_nodes()):
+    # A leader accepts no messages while it waits for its successor, so it must not wait for a crashed one.
+    if moves := [queue for queue in to_lead(queues, node, mine, api.running_nodes()) if api.verified(queue).whole]:
         answer = run(CONTROL, "eval", transfer(moves, node))
         print(f"<5>{', '.join(queue.name for queue in moves)}: {node} takes the leadership: {answer}", flush=True)
     return False
