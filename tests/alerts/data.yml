@@ -656,6 +656,40 @@ tests:
       - eval_time: 2m
         alertname: RabbitmqPartition
         exp_alerts: []
+  - name: "RabbitmqCopyMissing: one copy has crashed"
+    interval: 15s
+    input_series:
+      - {series: 'up{instance="data1", job="rabbitmq_queues"}', values: '1x100'}
+      - {series: 'up{instance="data2", job="rabbitmq_queues"}', values: '1x100'}
+      - {series: 'up{instance="data3", job="rabbitmq_queues"}', values: '1x100'}
+      - {series: 'rabbitmq_detailed_raft_term_total{instance="data1", queue="intake-1", vhost="orders"}', values: '7x100'}
+      - {series: 'rabbitmq_detailed_raft_term_total{instance="data2", queue="intake-1", vhost="orders"}', values: '7x100'}
+      - {series: 'rabbitmq_detailed_raft_term_total{instance="data1", queue="intake-2", vhost="orders"}', values: '7x100'}
+      - {series: 'rabbitmq_detailed_raft_term_total{instance="data2", queue="intake-2", vhost="orders"}', values: '7x100'}
+      - {series: 'rabbitmq_detailed_raft_term_total{instance="data3", queue="intake-2", vhost="orders"}', values: '7x100'}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: RabbitmqCopyMissing
+        exp_alerts:
+          - exp_labels: {severity: warning, queue: intake-1, vhost: orders}
+            exp_annotations:
+              summary: "The queue intake-1 in orders lacks a copy on a running broker. Copies left: 2."
+              dashboard: "/d/freehold-rabbitmq"
+              runbook: "docs/runbooks/RabbitmqCopyMissing.md"
+  - name: "RabbitmqCopyMissing: the third broker is down"
+    interval: 15s
+    input_series:
+      - {series: 'up{instance="data1", job="rabbitmq_queues"}', values: '1x100'}
+      - {series: 'up{instance="data2", job="rabbitmq_queues"}', values: '1x100'}
+      - {series: 'up{instance="data3", job="rabbitmq_queues"}', values: '0x100'}
+      - {series: 'rabbitmq_detailed_raft_term_total{instance="data1", queue="intake-1", vhost="orders"}', values: '7x100'}
+      - {series: 'rabbitmq_detailed_raft_term_total{instance="data2", queue="intake-1", vhost="orders"}', values: '7x100'}
+      - {series: 'rabbitmq_detailed_raft_term_total{instance="data1", queue="intake-2", vhost="orders"}', values: '7x100'}
+      - {series: 'rabbitmq_detailed_raft_term_total{instance="data2", queue="intake-2", vhost="orders"}', values: '7x100'}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: RabbitmqCopyMissing
+        exp_alerts: []
   - name: "RabbitmqConnectionsFull: 17,000 of 20,000"
     interval: 15s
     input_series:

@@ -33,8 +33,8 @@ __prometheus_jobs:
     groups: [rabbitmq]
     port: "{{ topology_ports.rabbitmq_prometheus }}"
     path: /metrics/detailed
-    params: {family: [queue_coarse_metrics, queue_consumer_count]}
-    drop: "{{ __prometheus_go }}"
+    params: {family: [queue_coarse_metrics, queue_consumer_count, ra_metrics]}
+    drop: "{{ __prometheus_go }}|rabbitmq_detailed_raft_(log|entry)_.+"
   - name: postgres
     groups: [postgres]
     port: "{{ topology_ports.postgres_exporter }}"

@@ -120,6 +120,19 @@ groups:
             The cluster is split.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-rabbitmq?var-host={{ $labels.instance }}"
           runbook: docs/runbooks/RabbitmqPartition.md
+      # Only a running copy has this metric. Other alerts report a broker that is down.
+      - alert: RabbitmqCopyMissing
+        expr: >-
+          count by (vhost, queue) (rabbitmq_detailed_raft_term_total{queue!=""})
+          < scalar(count(up{job="rabbitmq_queues"} == 1))
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The queue {{ $labels.queue }} in {{ $labels.vhost }} lacks a copy on a running broker.
+            Copies left: {{ $value }}.
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-rabbitmq"
+          runbook: docs/runbooks/RabbitmqCopyMissing.md
       - alert: RabbitmqConnectionsFull
         expr: rabbitmq_process_open_fds / rabbitmq_process_max_fds > 0.8
         for: 1m
