@@ -195,7 +195,7 @@ def _add_leaders(status: Status, answers: Answers) -> None:
 def _add_queues(status: Status, answers: Answers) -> None:
     """Add who leads each queue, and the queues that lack a copy."""
     brokers = {name.replace(".", "-"): name for name in status.hosts}
-    queues = next(_each(answers, "rabbitmq"), [])
+    queues: list[dict[str, Any]] = next(_each(answers, "rabbitmq"), [])
     if lacking := sorted(queue["queue"] for queue in queues if queue["online"] < queue["members"]):
         status.problems.append(f"RabbitMQ: these queues lack a copy: {', '.join(lacking)}")
     for queue in queues:
