@@ -80,7 +80,7 @@ class Api:
         return [self.verified(queue) for queue in self.listed_queues(vhost)]
 
     def verified(self, queue: Queue) -> Queue:
-        """Return a listed queue with those members online that really are."""
+        """Return a listed queue after asking each member whether it runs."""
         if not queue.whole:
             return queue  # the broker would wait for the node that is down
         members = self.get("queues", "quorum", queue.vhost, queue.name, "status")
