@@ -142,7 +142,7 @@
       - [haproxy.service, haproxy-answers.service, "svc-*@*.service", keycloak.service, grafana.service,
          oauth2-proxy.service, openbao.service, edge-dns.service]
       - [patroni.service, rabbitmq-server.service, freehold-valkey.target, "valkey-server@*.service",
-         "valkey-own@*.service", docker-registry.service]
+         "valkey-own@*.service", docker-registry.service, pgbouncer-answers.service]
       - [waf.service, edge-cache.service, pgbouncer.service, etcd.service, epmd.socket, epmd.service, swift.service,
          swift-gateway.service, host-proxy.service, jaeger.service, victorialogs.service, "prometheus*.service",
          host-figures.service, syslog-ng.service]

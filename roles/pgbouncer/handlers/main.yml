@@ -12,8 +12,9 @@
     state: reloaded
   when: __pgbouncer_restarted is not defined or __pgbouncer_restarted is skipped
 
-- name: Restart the PgBouncer exporter
+- name: Restart the exporter and the check of PgBouncer
   ansible.builtin.systemd_service:
-    name: prometheus-pgbouncer-exporter
+    name: "{{ item }}"
     state: restarted
-  when: not (ansible_check_mode and __pgbouncer_installed is changed)
+  loop: "{{ __pgbouncer_watchers }}"
+  when: not (ansible_check_mode and __pgbouncer_watcher_files is changed)

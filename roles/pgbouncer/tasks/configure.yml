@@ -17,9 +17,12 @@
       - {src: pgbouncer_hba.conf.j2, dest: "{{ __pgbouncer_config_dir }}/hba.conf", group: pgbouncer, mode: "0640"}
   notify: Reload PgBouncer
 
-- name: Configure the PgBouncer exporter
+- name: Configure the exporter and the check of PgBouncer
   freehold.platform.config_files:
     files:
       - {src: exporter.j2, dest: /etc/default/prometheus-pgbouncer-exporter}
       - {src: exporter.conf.j2, dest: /etc/systemd/system/prometheus-pgbouncer-exporter.service.d/freehold.conf}
-  notify: Restart the PgBouncer exporter
+      - {copy: pgbouncer-answers, dest: "{{ __pgbouncer_check }}", mode: "0755"}
+      - {src: answers.service.j2, dest: /etc/systemd/system/pgbouncer-answers.service}
+  register: __pgbouncer_watcher_files
+  notify: Restart the exporter and the check of PgBouncer

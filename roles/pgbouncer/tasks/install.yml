@@ -9,7 +9,6 @@
 - name: Install PgBouncer
   freehold.platform.packages:
     names: "{{ __pgbouncer_packages }}"
-  register: __pgbouncer_installed
 
 # Debian runs PgBouncer as postgres, which has full access to the database without a password.
 - name: Create the user pgbouncer

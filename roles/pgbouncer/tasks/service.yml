@@ -6,9 +6,10 @@
     state: started
 
 # With --check, a new host has no service to start yet.
-- name: Start and enable the PgBouncer exporter
+- name: Start and enable the exporter and the check of PgBouncer
   ansible.builtin.systemd_service:
-    name: prometheus-pgbouncer-exporter
+    name: "{{ item }}"
     enabled: true
     state: started
-  when: not (ansible_check_mode and __pgbouncer_installed is changed)
+  loop: "{{ __pgbouncer_watchers }}"
+  when: not (ansible_check_mode and __pgbouncer_watcher_files is changed)

@@ -2,6 +2,8 @@
 __pgbouncer_packages: [pgbouncer, prometheus-pgbouncer-exporter]
 __pgbouncer_monitor_user: prometheus  # the exporter's system user, so it needs no password
 __pgbouncer_config_dir: /etc/freehold/pgbouncer
+__pgbouncer_check: /usr/local/lib/freehold/pgbouncer-answers
+__pgbouncer_watchers: [prometheus-pgbouncer-exporter, pgbouncer-answers]
 __pgbouncer_open_files: 20000
 __pgbouncer_hosts: "{{ groups['postgres'] | default([]) | sort }}"
 __pgbouncer_address: "{{ topology_addresses[inventory_hostname] }}"
