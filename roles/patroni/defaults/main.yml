@@ -3,6 +3,7 @@
 patroni_scope: freehold
 patroni_ttl: 20
 patroni_loop_wait: 2
+patroni_disk_timeout: 30
 patroni_retry_timeout: 3
 patroni_maximum_lag: 268435456
 patroni_memory_percent: 25

@@ -15,6 +15,10 @@ argument_specs:
         description: Seconds between two checks of the cluster by Patroni.
         type: int
         default: 2
+      patroni_disk_timeout:
+        description: A standby takes over if a write to the primary's disk hangs for this many seconds. 0 means never.
+        type: int
+        default: 30
       patroni_retry_timeout:
         description: Seconds for which Patroni retries etcd and PostgreSQL before a primary steps down.
         type: int

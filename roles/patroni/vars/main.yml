@@ -245,6 +245,8 @@ __patroni_rules:
     msg: >-
       patroni_loop_wait + 2 * patroni_retry_timeout must be at most patroni_ttl, {{ patroni_ttl }} (it is {{
       patroni_loop_wait + 2 * patroni_retry_timeout }}). Otherwise a primary loses its lease while it still retries.
+  - that: patroni_disk_timeout | int == 0 or patroni_disk_timeout | int >= 10
+    msg: "patroni_disk_timeout must be at least 10, or 0 to turn the check off (it is {{ patroni_disk_timeout }})."
   - that: patroni_memory_percent >= 5 and patroni_memory_percent <= 80
     msg: "patroni_memory_percent must be between 5 and 80 (it is {{ patroni_memory_percent }})."
   - that: __patroni_named | difference(__patroni_names) | length == 0
