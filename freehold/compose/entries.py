@@ -19,6 +19,7 @@ MAX_REPLICAS = 9
 REPLACING = (
     *("kind", "number", "port", "health", "metrics", "routes", "hosts", "replicas", "scaling", "memory_mb", "cpus"),
     *("drain_seconds", "egress", "secrets", "pre_deploy_secrets", "aliases", "schedules", "waf", "limits", "publish"),
+    "hang_seconds",
 )
 COMBINED = ("name", "skip", "needs", "settings", "writable", *settings.COMMANDS)
 

@@ -44,6 +44,7 @@ for imported in ("service_record", "service_host"):
     _module(f"ansible/plugins/module_utils/{imported}.py")
 autoscaler = _module("roles/autoscaler/files/autoscaler.py")
 _module("roles/service/files/schedule_record.py")
+_module("roles/service/files/hanging.py")
 replicas = _module("roles/service/files/replicas.py")
 
 

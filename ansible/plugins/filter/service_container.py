@@ -14,12 +14,35 @@ HOST_NAME = r"(?!localhost$)[A-Za-z0-9][A-Za-z0-9_.-]{0,62}"
 TEMPORARY = "/tmp"  # noqa: S108  (in the container)
 TMPFS = "rw,nosuid,nodev,size=64m,mode=1777"
 FIRST_OPEN_PORT = 1024
+LEAST_HANG_SECONDS = 20
+# The host proxy waits no longer for an answer to any request.
+WEB_HANG_SECONDS = 300
+
+
+def hang_seconds(service: Mapping[str, Any]) -> int:
+    """Return for how long a replica may leave its health check unanswered; 0 if forever.
+
+    Only web services have a default: a worker may be silent during a long job.
+    """
+    if service.get("hang_seconds") is not None:
+        return int(service["hang_seconds"])
+    is_web = service["kind"] == "web" and not service["task"] and not service.get("is_tcp")
+    return WEB_HANG_SECONDS if is_web and service["health"] else 0
+
+
+def _hang_problems(service: Mapping[str, Any]) -> list[str]:
+    name, seconds = service["name"], service.get("hang_seconds")
+    if seconds in (None, 0, "0"):
+        return []
+    if not str(seconds).isdecimal() or int(seconds) < LEAST_HANG_SECONDS:
+        return [f"`hang_seconds` of {name} must be at least {LEAST_HANG_SECONDS}, or 0 for never (it is {seconds})"]
+    return [] if service["health"] else [f"`hang_seconds` of {name} needs `health`, the path that is checked"]
 
 
 def container_problems(service: Mapping[str, Any]) -> list[str]:
-    """Return a message for each wrong value of `writable` and `aliases`."""
+    """Return a message for each wrong value of `hang_seconds`, `writable` and `aliases`."""
     name, folders, aliases = service["name"], service["writable"], service["aliases"]
-    problems = []
+    problems = _hang_problems(service)
     if not _all_match(FOLDER, folders):
         problems.append(
             f"`writable` of {name} must list folders such as [/var/cache], outside of /proc, /sys, /dev and "

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from ansible_collections.freehold.platform.plugins.filter.schedules import UNITS, schedule_files
-from ansible_collections.freehold.platform.plugins.filter.service_container import job_options
+from ansible_collections.freehold.platform.plugins.filter.service_container import hang_seconds, job_options
 from ansible_collections.freehold.platform.plugins.filter.service_volumes import SETTINGS
 from ansible_collections.freehold.platform.plugins.filter.task_options import RUNNER_MB, replica_network
 
@@ -208,17 +208,33 @@ def service_memory(services: list[dict[str, Any]]) -> int:
     )
 
 
+def _reached(service: Mapping[str, Any], network_prefix: str) -> dict[str, Any]:
+    """Return how a host reaches the replicas of a service."""
+    return {
+        "name": service["name"],
+        "kind": service["kind"],
+        "network": f"{network_prefix}.{service['number']}",
+        "port": int(service["port"]),
+        "health": service["health"],
+    }
+
+
+def watched_services(services: list[dict[str, Any]], network_prefix: str) -> list[dict[str, Any]]:
+    """Return the services whose replicas are killed when they hang."""
+    return [
+        {"service": _reached(service, network_prefix), "hang_seconds": seconds}
+        for service in services
+        if (seconds := hang_seconds(service))
+    ]
+
+
 def keeper_services(
     services: list[dict[str, Any]], groups: dict[str, list[str]], network_prefix: str
 ) -> list[dict[str, Any]]:
     """Return what a host needs to know about its services to start and stop replicas with the load."""
     return [
         {
-            "name": service["name"],
-            "kind": service["kind"],
-            "network": f"{network_prefix}.{service['number']}",
-            "port": int(service["port"]),
-            "health": service["health"],
+            **_reached(service, network_prefix),
             "metrics": service["metrics"],
             "drain_seconds": int(service["drain_seconds"]),
             "hosts": sorted(groups[service["hosts"]]),
@@ -236,4 +252,5 @@ class FilterModule:
 
     def filters(self) -> dict[str, Any]:
         """Return them by name."""
-        return {one.__name__: one for one in (keeper_services, secret_clashes, service_files, service_memory)}
+        filters = (keeper_services, secret_clashes, service_files, service_memory, watched_services)
+        return {one.__name__: one for one in filters}

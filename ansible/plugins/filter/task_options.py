@@ -33,7 +33,7 @@ def _conflicts(service: Mapping[str, Any], task: Mapping[str, Any]) -> list[str]
     name, routes = service.get("name"), service.get("routes")
     found = [
         f"`{key}` of {name} has no effect with `kind: task`: remove it"
-        for key in (*RUNNER, "replicas", "drain_seconds")
+        for key in (*RUNNER, "replicas", "drain_seconds", "hang_seconds")
         if key in service
     ]
     if not (task["queue"] or task["cron"] or routes):

@@ -114,6 +114,12 @@ class Service:
         network = f"127.1.{self.network.rpartition('.')[2]}" if self.is_task else self.network
         return f"{network}.{10 + replica}"
 
+    def cgroups(self) -> dict[int, str]:
+        """Return the folder of each replica that has processes. This costs much less than asking systemd."""
+        # systemd puts the instances of a template into a slice with its name.
+        folders = glob.glob(f"/sys/fs/cgroup/system.slice/system-svc*.slice/svc-{self.name}@[1-9].service")
+        return {int(folder.rpartition("@")[2].removesuffix(".service")): folder for folder in folders}
+
     def needs_changed_at(self) -> float:
         """Return when the one-off container got new needs, such as a database; 0 if it has none."""
         path = f"{HOME}/{self.name}/needs-pre-deploy.env"
@@ -220,6 +226,12 @@ class Units:
     def stop(self, *units: str) -> None:
         """Stop units. Each container gets its time to finish."""
         code, _, err = self._run(["systemctl", "stop", *units])
+        if code != 0:
+            raise FailedError(err.strip())
+
+    def kill(self, unit: str) -> None:
+        """Kill the processes of a unit. systemd treats that as a crash."""
+        code, _, err = self._run(["systemctl", "kill", "--signal=KILL", unit])
         if code != 0:
             raise FailedError(err.strip())
 
@@ -364,20 +376,25 @@ def settle(units: Units, proxy: HostProxy, service: Service, what: Difference, r
         stop_after_last_request(units, proxy, [service], what.surplus)
 
 
+def ask_health(service: Service, replica: int) -> tuple[int, str]:
+    """Return status and text of a replica's health check; raise OSError or HTTPException if it does not answer."""
+    address = service.address(replica)
+    with closing(http.client.HTTPConnection(address, service.port, timeout=HEALTH_TIMEOUT_SECONDS)) as line:
+        line.connect()
+        if not service.health:
+            return http.client.OK, ""
+        line.request("GET", service.health, headers={"Host": service.name})
+        answer = line.getresponse()
+        return answer.status, answer.read(500).decode(errors="replace").strip()
+
+
 def is_ready(service: Service, replica: int) -> str:
     """Return why a replica is not ready; empty if it is."""
-    address = service.address(replica)
     try:
-        with closing(http.client.HTTPConnection(address, service.port, timeout=HEALTH_TIMEOUT_SECONDS)) as line:
-            line.connect()
-            if not service.health:
-                return ""
-            line.request("GET", service.health, headers={"Host": service.name})
-            answer = line.getresponse()
-            body = answer.read(500).decode(errors="replace").strip()
+        status, body = ask_health(service, replica)
     except (OSError, http.client.HTTPException) as error:
-        return f"{address}:{service.port}{service.health}: {error}"
-    return "" if answer.status == http.client.OK else f"{service.health} answers {answer.status} {body}"
+        return f"{service.address(replica)}:{service.port}{service.health}: {error}"
+    return "" if status == http.client.OK else f"{service.health} answers {status} {body}"
 
 
 def wait_ready(units: Units, proxy: HostProxy, service: Service, replica: int, seconds: float) -> None:

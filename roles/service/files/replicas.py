@@ -13,7 +13,6 @@ The argument is the path of the configuration, a JSON file that the role `servic
 
 from __future__ import annotations
 
-import glob
 import http.client
 import json
 import logging
@@ -28,6 +27,7 @@ from pathlib import Path
 from subprocess import run
 from typing import Any
 
+from hanging import Watch
 from schedule_record import Runs
 from service_host import (
     REMEMBERED,
@@ -147,7 +147,7 @@ class Keeper:
             service = self.service(name)
             yield f'freehold_replicas_wanted{{service="{name}"}} {service.replicas}'
             yield f'freehold_replicas_failures_total{{service="{name}"}} {self.failures[name]}'
-            folders = {replica: folder for folder in _cgroups(service) for replica in [_replica(folder)]}
+            folders = service.cgroups()
             for replica, folder in sorted(folders.items()):
                 # The replica may have ended in the meantime.
                 with suppress(FileNotFoundError):
@@ -210,17 +210,6 @@ def _messages(answer: http.client.HTTPResponse) -> Iterator[bytes]:
         return
 
 
-def _cgroups(service: Service) -> list[str]:
-    unit = f"svc-{service.name}@[1-9].service"
-    # systemd puts the instances of a template into a slice with its name. Reading all other folders would take most of
-    # this program's CPU time.
-    return glob.glob(f"/sys/fs/cgroup/system.slice/system-svc*.slice/{unit}")
-
-
-def _replica(folder: str) -> int:
-    return int(folder.rpartition("@")[2].removesuffix(".service"))
-
-
 def _cpu_seconds(folder: str) -> float:
     with open(f"{folder}/cpu.stat", encoding="ascii") as file:
         return int(file.readline().removeprefix("usage_usec ")) / 1e6
@@ -259,6 +248,10 @@ def main() -> None:
     Figures.keeper = keeper
     server = ThreadingHTTPServer(("127.0.0.1", keeper.config["port"]), Figures)
     threading.Thread(target=server.serve_forever, daemon=True).start()
+    for entry in keeper.config["watched"]:
+        service = Service(**entry["service"], replicas=0, drain_seconds=0, image="", pre_deploy=False)
+        watch = Watch(keeper.units, service, entry["hang_seconds"], float(keeper.config["ready_seconds"]))
+        threading.Thread(target=watch.run, daemon=True).start()
     while True:
         try:
             with watched(keeper.record) as changes:

@@ -252,8 +252,10 @@ __service_keeper:
   registry: "{{ __service_registry }}"
   schedules: "{{ __service_schedules }}"
   services: "{{ __service_here | freehold.platform.keeper_services(groups, topology_service_network_prefix) }}"
+  watched: "{{ __service_here | freehold.platform.watched_services(topology_service_network_prefix) }}"
 __service_keeper_files:
   - {copy: replicas.py, dest: "{{ __service_keeper_dir }}/replicas.py", mode: "0755"}
+  - {copy: hanging.py, dest: "{{ __service_keeper_dir }}/hanging.py"}
   - {copy: jobs.py, dest: "{{ __service_keeper_dir }}/jobs.py", mode: "0755"}
   - {copy: job_container.py, dest: "{{ __service_keeper_dir }}/job_container.py"}
   - {copy: schedule_record.py, dest: "{{ __service_keeper_dir }}/schedule_record.py"}

@@ -1023,6 +1023,11 @@ argument_specs:
             description: Path of a replica's metrics for Prometheus. Empty, if it has none.
             type: str
             default: ''
+          hang_seconds:
+            description: >-
+              A replica is restarted when `health` has not answered for this many seconds. 0 means never. The default is
+              300 for a web service with `health`, and 0 otherwise.
+            type: int
           drain_seconds:
             description: How long a replica can take to finish its work before it is killed, in seconds.
             type: int

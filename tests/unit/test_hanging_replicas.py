@@ -1,0 +1,60 @@
+"""Which services are restarted when they hang, and what counts as an answer. tests/chaos has the restart itself."""
+
+from __future__ import annotations
+
+import runpy
+import sys
+import threading
+from http.server import BaseHTTPRequestHandler, HTTPServer
+
+import pytest
+
+from tests.support import plugins
+from tests.support.site import ROOT
+
+containers = plugins.load("filter/service_container")
+WEB = {"name": "blog", "kind": "web", "task": {}, "health": "/", "writable": [], "aliases": {}, "needs": {}}
+
+
+@pytest.mark.parametrize(
+    ("keys", "seconds"),
+    [
+        ({}, 300),
+        ({"hang_seconds": None}, 300),
+        ({"hang_seconds": 0}, 0),
+        ({"health": ""}, 0),
+        ({"is_tcp": True}, 0),
+        ({"task": {"warm": 1}}, 0),
+        ({"kind": "worker"}, 0),
+        ({"kind": "worker", "hang_seconds": "20"}, 20),
+    ],
+)
+def test_only_web_services_have_a_default(keys: dict[str, object], seconds: int) -> None:
+    """Others must ask for it."""
+    assert containers.container_problems(WEB | keys) == []
+    assert containers.hang_seconds(WEB | keys) == seconds
+
+
+@pytest.mark.parametrize(
+    ("keys", "cause"),
+    [
+        *(({"hang_seconds": wrong}, "must be at least 20") for wrong in (19, -1, "1m", "", True, [])),
+        ({"hang_seconds": 60, "health": ""}, "needs `health`"),
+    ],
+)
+def test_wrong_values_are_refused(keys: dict[str, object], cause: str) -> None:
+    """The message names the service."""
+    (problem,) = containers.container_problems(WEB | keys)
+    assert f"`hang_seconds` of blog {cause}" in problem
+
+
+def test_an_error_is_an_answer_and_a_closed_port_is_none(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The server answers 501."""
+    host = plugins.load("module_utils/service_host")
+    monkeypatch.setitem(sys.modules, "service_host", host)
+    answers = runpy.run_path(str(ROOT / "roles/service/files/hanging.py"))["answers"]
+    with HTTPServer(("127.0.0.11", 0), BaseHTTPRequestHandler) as server:
+        service = host.Service("blog", "web", "127.0.0", 1, server.server_port, "/", 0, "", pre_deploy=False)
+        threading.Thread(target=server.handle_request, daemon=True).start()
+        assert answers(service, 1)
+    assert not answers(service, 1)
