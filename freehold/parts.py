@@ -141,6 +141,9 @@ PARTS: dict[str, Part] = {
         "programs that are killed or stay down, and full disks",
         _in_lab("crashes", "tests/system", "tests/chaos", layout="three"),
     ),
+    "hangs": Part(
+        "programs, disks and networks that hang during orders", _in_lab("hangs", "tests/chaos", layout="three")
+    ),
     "overload": Part("orders while all hosts lack CPU time", _in_lab("overload", "tests/chaos", layout="three")),
     "rotation": Part(
         "certificates that expire, and a new authority, during requests",
