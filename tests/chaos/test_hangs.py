@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Callable
+from contextlib import AbstractContextManager
 
 import pytest
 
@@ -16,7 +18,7 @@ RECOVERY_SECONDS = 120
 # Some damage shows only after several timeouts in a row.
 LEAST_SECONDS = 50
 # Each gets the host of PostgreSQL's primary.
-FAULTS = {
+FAULTS: dict[str, Callable[[Site, str], AbstractContextManager[None]]] = {
     "broker": lambda site, host: hangs.program(site, host, "rabbitmq-server"),
     "pgbouncer": lambda site, host: hangs.program(site, host, "pgbouncer"),
     "disk": hangs.disk,

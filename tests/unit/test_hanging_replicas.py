@@ -38,7 +38,7 @@ def test_only_web_services_have_a_default(keys: dict[str, object], seconds: int)
 @pytest.mark.parametrize(
     ("keys", "cause"),
     [
-        *(({"hang_seconds": wrong}, "must be at least 20") for wrong in (19, -1, "1m", "", True, [])),
+        *(({"hang_seconds": wrong}, "must be at least 20") for wrong in (19, -1, "1m", "", True, [60])),
         ({"hang_seconds": 60, "health": ""}, "needs `health`"),
     ],
 )
