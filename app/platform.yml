@@ -19,6 +19,7 @@ topology_order_services:
     health: /readyz
     metrics: /metrics
     drain_seconds: 10
+    hang_seconds: 60
     memory_mb: 256
     cpus: 1.0
     settings: >-

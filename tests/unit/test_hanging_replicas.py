@@ -19,20 +19,19 @@ WEB = {"name": "blog", "kind": "web", "task": {}, "health": "/", "writable": [],
 @pytest.mark.parametrize(
     ("keys", "seconds"),
     [
-        ({}, 300),
-        ({"hang_seconds": None}, 300),
-        ({"hang_seconds": 0}, 0),
-        ({"health": ""}, 0),
-        ({"is_tcp": True}, 0),
-        ({"task": {"warm": 1}}, 0),
-        ({"kind": "worker"}, 0),
-        ({"kind": "worker", "hang_seconds": "20"}, 20),
+        ({}, []),
+        ({"hang_seconds": None}, []),
+        ({"hang_seconds": "0"}, []),
+        ({"hang_seconds": 300}, [300]),
+        ({"kind": "worker", "hang_seconds": "20"}, [20]),
     ],
 )
-def test_only_web_services_have_a_default(keys: dict[str, object], seconds: int) -> None:
-    """Others must ask for it."""
-    assert containers.container_problems(WEB | keys) == []
-    assert containers.hang_seconds(WEB | keys) == seconds
+def test_only_services_that_ask_for_it_are_watched(keys: dict[str, object], seconds: list[int]) -> None:
+    """A program may be silent during a long job."""
+    service = WEB | {"number": 1, "port": 80} | keys
+    assert containers.container_problems(service) == []
+    watched = plugins.load("filter/service_files").watched_services([service], "10.88")
+    assert [one["hang_seconds"] for one in watched] == seconds
 
 
 @pytest.mark.parametrize(

@@ -15,19 +15,6 @@ TEMPORARY = "/tmp"  # noqa: S108  (in the container)
 TMPFS = "rw,nosuid,nodev,size=64m,mode=1777"
 FIRST_OPEN_PORT = 1024
 LEAST_HANG_SECONDS = 20
-# The host proxy waits no longer for an answer to any request.
-WEB_HANG_SECONDS = 300
-
-
-def hang_seconds(service: Mapping[str, Any]) -> int:
-    """Return for how long a replica may leave its health check unanswered; 0 if forever.
-
-    Only web services have a default: a worker may be silent during a long job.
-    """
-    if service.get("hang_seconds") is not None:
-        return int(service["hang_seconds"])
-    is_web = service["kind"] == "web" and not service["task"] and not service.get("is_tcp")
-    return WEB_HANG_SECONDS if is_web and service["health"] else 0
 
 
 def _hang_problems(service: Mapping[str, Any]) -> list[str]:

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from ansible_collections.freehold.platform.plugins.filter.schedules import UNITS, schedule_files
-from ansible_collections.freehold.platform.plugins.filter.service_container import hang_seconds, job_options
+from ansible_collections.freehold.platform.plugins.filter.service_container import job_options
 from ansible_collections.freehold.platform.plugins.filter.service_volumes import SETTINGS
 from ansible_collections.freehold.platform.plugins.filter.task_options import RUNNER_MB, replica_network
 
@@ -224,7 +224,7 @@ def watched_services(services: list[dict[str, Any]], network_prefix: str) -> lis
     return [
         {"service": _reached(service, network_prefix), "hang_seconds": seconds}
         for service in services
-        if (seconds := hang_seconds(service))
+        if (seconds := int(service.get("hang_seconds") or 0))
     ]
 
 

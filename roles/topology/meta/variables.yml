@@ -1025,8 +1025,8 @@ argument_specs:
             default: ''
           hang_seconds:
             description: >-
-              A replica is restarted when `health` has not answered for this many seconds. 0 means never. The default is
-              300 for a web service with `health`, and 0 otherwise.
+              A replica is restarted when `health` has not answered for this many seconds. Never, if this is 0 or
+              not set.
             type: int
           drain_seconds:
             description: How long a replica can take to finish its work before it is killed, in seconds.
