@@ -1,8 +1,9 @@
 ---
-- name: Start and enable the timer that removes unused images
+- name: Start and enable the units that save new images and remove unused ones
   ansible.builtin.systemd_service:
-    name: freehold-prune-images.timer
+    name: "{{ item }}"
     enabled: true
     state: started
-  # With --check, the timer of a new host does not exist yet.
+  loop: [freehold-save-images.path, freehold-prune-images.timer]
+  # With --check, the units of a new host do not exist yet.
   when: not (ansible_check_mode and __podman_written is changed)

@@ -13,12 +13,22 @@ __podman_certificates: /etc/freehold/registry
 __podman_certificate_links: >-
   {{ __podman_registry_hosts | map('regex_replace', '^', '/etc/containers/certs.d/')
      | map('community.general.dict_kv', 'dest') | map('combine', {'link': __podman_certificates}) }}
+__podman_keep_images: /usr/local/lib/freehold/keep-images
 __podman_configuration:
   - {src: registries.conf.j2, dest: /etc/containers/registries.conf.d/50-freehold.conf}
   - {src: containers.conf.j2, dest: /etc/containers/containers.conf.d/50-freehold.conf}
   - {src: policy.json.j2, dest: /etc/containers/policy.json}
   - {src: prune.service.j2, dest: /etc/systemd/system/freehold-prune-images.service}
   - {src: prune.timer.j2, dest: /etc/systemd/system/freehold-prune-images.timer}
+  - {copy: keep-images, dest: "{{ __podman_keep_images }}", mode: "0755"}
+  - {src: save.path.j2, dest: /etc/systemd/system/freehold-save-images.path}
+  - {src: save.service.j2, dest: /etc/systemd/system/freehold-save-images.service}
+  - {src: repair.service.j2, dest: /etc/systemd/system/freehold-repair-images.service}
+  # Enabled, but not started: it must not run next to containers.
+  - link: /etc/systemd/system/freehold-repair-images.service
+    dest: /etc/systemd/system/multi-user.target.wants/freehold-repair-images.service
+  # For all units whose names start with svc-.
+  - {content: "[Unit]\nAfter=freehold-repair-images.service\n", dest: /etc/systemd/system/svc-.service.d/images.conf}
   - {link: "{{ topology_ca_file }}", dest: "{{ __podman_certificates }}/ca.crt"}
   - {link: "{{ topology_pki_dir }}/podman.crt", dest: "{{ __podman_certificates }}/client.cert"}
   - {link: "{{ topology_pki_dir }}/podman.key", dest: "{{ __podman_certificates }}/client.key"}
