@@ -13,7 +13,7 @@ import shutil
 import socket
 import time
 from collections.abc import Callable, Iterator
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -45,9 +45,9 @@ class FailedError(Exception):
 def remembered_spread() -> dict[str, Any]:
     """Return the result of Record.spread when this host last read it; without entries if it never did."""
     known: dict[str, Any] = {"replicas": {}, "away": []}
-    if os.path.exists(REMEMBERED):
-        with open(REMEMBERED, encoding="utf-8") as file:
-            known |= json.load(file)
+    # A power cut can leave the file empty.
+    with suppress(FileNotFoundError, ValueError), open(REMEMBERED, encoding="utf-8") as file:
+        known |= json.load(file)
     return known
 
 

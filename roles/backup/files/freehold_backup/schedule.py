@@ -36,7 +36,10 @@ def expected() -> list[tuple[str, str]]:
 def record(changes: dict[str, dict[str, float]]) -> dict[str, dict[str, float]]:
     """Return, by `PART PLACE`, `since` when it is expected, when it was last `done`, and on which `timeline`."""
     with locked("record"):
-        old = json.loads(RECORD.read_bytes()) if RECORD.exists() else {}
+        try:
+            old = json.loads(RECORD.read_bytes())
+        except (FileNotFoundError, ValueError):  # a power cut can leave it empty
+            old = {}
         keys = [" ".join(pair) for pair in expected()]
         entries = {key: {"since": time.time(), **old.get(key, {}), **changes.get(key, {})} for key in keys}
         lines = [
