@@ -102,6 +102,7 @@ class Host:
             new.write_text(MARK + text, "utf-8")
             new.chmod(0o440)
             self._run("visudo", "--check", f"--file={new}")
+            self._run("sync", str(new))
             new.replace(SUDOERS)
 
     def _write_keys(self, person: dict[str, Any]) -> None:
@@ -116,6 +117,7 @@ class Host:
             new = file.with_suffix(".new")
             new.write_text(text, "utf-8")
             new.chmod(0o644)
+            self._run("sync", str(new))
             new.replace(file)
 
     def _remove(self, account: pwd.struct_passwd) -> None:

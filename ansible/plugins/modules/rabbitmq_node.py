@@ -148,6 +148,8 @@ class Node:
         new = f"{COOKIE}.new"
         with open(os.open(new, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o400), "w", encoding="ascii") as file:
             file.write(cookie)
+            file.flush()
+            os.fsync(file.fileno())
         shutil.chown(new, "rabbitmq", "rabbitmq")
         # The node itself replaces the file, so that the two agree if this module is interrupted.
         change = f'{{ok, New}} = file:read_file("{new}"), erlang:set_cookie(binary_to_atom(New))'

@@ -31,13 +31,14 @@
     owner: root
     group: root
     extra_opts: [--strip-components=1]
-    creates: "{{ __keycloak_home }}/bin/kc.sh"
+    # Only this file shows that all others are complete and on the disk.
+    creates: "{{ __keycloak_home }}/built"
 
 - name: Build Keycloak for PostgreSQL
   ansible.builtin.command:
     cmd: >-
       sh -e -c '{{ __keycloak_home }}/bin/kc.sh build {{ __keycloak_build | join(' ') }}
-      && touch {{ __keycloak_home }}/built'
+      && sync --file-system {{ __keycloak_home }} && touch {{ __keycloak_home }}/built'
     creates: "{{ __keycloak_home }}/built"
   environment:
     JAVA_OPTS_APPEND: "{{ __keycloak_java_options }}"
