@@ -113,7 +113,9 @@ __valkey_instance_files: >-
       'vars': {'instance': item, 'settings': __valkey_settings_common | combine(__valkey_settings[item.cluster])}}) -%}
   {%- endfor -%}
   {{ files }}
+__valkey_trim_command: /usr/local/lib/freehold/valkey-trim-log
 __valkey_files:
+  - {copy: trim_log.py, dest: "{{ __valkey_trim_command }}", mode: "0755"}
   - {src: unit.conf.j2, dest: /etc/systemd/system/valkey-server@.service.d/freehold.conf}
   - {src: target.j2, dest: "/etc/systemd/system/{{ __valkey_target }}"}
   - {src: spread.service.j2, dest: /etc/systemd/system/freehold-valkey-spread.service}
