@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -I
-"""Run Patroni so that it understands etcd's errors, logs little for a client that has left, and notices a hung disk.
+"""Run Patroni so that it understands etcd's errors, logs little for a client that has left, and guards its data.
 
 An etcd whose JSON gateway is of version 2, such as Debian's, puts the reason of an error into `message`, but Patroni
 before 4.1 looks for `error`. So it does not recognise "user name is empty", the error for a request without a token.
@@ -24,7 +24,7 @@ def main() -> None:
     """Run Patroni with this program's arguments."""
     # Imported here because the process that starts PostgreSQL also loads this file, and needs none of them.
     from patroni import __main__ as patroni  # noqa: PLC0415
-    from patroni import api, ha  # noqa: PLC0415
+    from patroni import api, ha, postgresql  # noqa: PLC0415
     from patroni.dcs import etcd3  # noqa: PLC0415
 
     raise_for_data, log_traceback = etcd3._raise_for_data, api.RestApiServer.handle_error
@@ -43,8 +43,9 @@ def main() -> None:
 
     etcd3._raise_for_data = raise_for_answer
     api.RestApiServer.handle_error = handle_error
+    sys.path.append(f"{__file__}.d")
+    postgresql.Postgresql = import_module("half_written").guarded(postgresql.Postgresql)
     if seconds := int(os.environ.get("DISK_TIMEOUT", "0")):
-        sys.path.append(f"{__file__}.d")
         import_module("disk_watch").watch_disk(ha.Ha, seconds)
     patroni.main()
 

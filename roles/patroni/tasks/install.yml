@@ -5,6 +5,7 @@
     files:
       - {src: createcluster.conf.j2, dest: /etc/postgresql-common/createcluster.d/freehold.conf}
       - {copy: disk_watch.py, dest: "{{ __patroni_program }}.d/disk_watch.py"}
+      - {copy: half_written.py, dest: "{{ __patroni_program }}.d/half_written.py"}
       - {copy: patroni.py, dest: "{{ __patroni_program }}", mode: "0755"}
       - {src: service.conf.j2, dest: /etc/systemd/system/patroni.service.d/freehold.conf}
   register: __patroni_unit
