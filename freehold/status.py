@@ -193,11 +193,13 @@ def _add_leaders(status: Status, answers: Answers) -> None:
 
 
 def _add_queues(status: Status, answers: Answers) -> None:
-    """Add who leads each queue, and the queues that lack a copy."""
+    """Add who leads each queue, and the queues that lack a copy or a leader."""
     brokers = {name.replace(".", "-"): name for name in status.hosts}
     queues: list[dict[str, Any]] = next(_each(answers, "rabbitmq"), [])
     if lacking := sorted(queue["queue"] for queue in queues if queue["online"] < queue["members"]):
         status.problems.append(f"RabbitMQ: these queues lack a copy: {', '.join(lacking)}")
+    if unled := sorted(queue["queue"] for queue in queues if not queue["leader"]):
+        status.problems.append(f"RabbitMQ: these queues have no leader: {', '.join(unled)}")
     for queue in queues:
         broker = str(queue["leader"]).rpartition("@")[2].partition(".")[0]
         status.queues[queue["queue"]] = brokers.get(broker, broker)

@@ -152,6 +152,8 @@ def _rabbitmq(site: Site) -> list[str]:
         for queue in answer:
             if queue["online"] != len(hosts):
                 said.append(f"rabbitmq: {queue['queue']} has {queue['online']} members online")
+            if not queue["leader"]:
+                said.append(f"rabbitmq: {queue['queue']} has no leader")
         leaders = sorted(
             queue["leader"] for queue in answer if queue["queue"].startswith("intake-") and queue["queue"][-1].isdigit()
         )

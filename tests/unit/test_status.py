@@ -159,6 +159,11 @@ def test_status_names_the_leaders() -> None:
             ANSWERS["data1"] | {"rabbitmq": [{"queue": "orders", "leader": "rabbit@data1", "members": 3, "online": 2}]},
             "RabbitMQ: these queues lack a copy: orders",
         ),
+        (
+            "data1",
+            ANSWERS["data1"] | {"rabbitmq": [{"queue": "orders", "leader": "", "members": 3, "online": 3}]},
+            "RabbitMQ: these queues have no leader: orders",
+        ),
     ],
 )
 def test_what_is_wrong_is_in_the_exit_status(host: str, answer: dict[str, Any], problem: str) -> None:

@@ -80,12 +80,13 @@ class Api:
         return [self.verified(queue) for queue in self.listed_queues(vhost)]
 
     def verified(self, queue: Queue) -> Queue:
-        """Return a listed queue after asking each member whether it runs."""
+        """Return a listed queue after asking each member for its state. The list names a leader even if none leads."""
         if not queue.whole:
             return queue  # the broker would wait for the node that is down
         members = self.get("queues", "quorum", queue.vhost, queue.name, "status")
         online = frozenset(member["Node Name"] for member in members if member["Raft State"] in UP)
-        return dataclasses.replace(queue, online=online)
+        is_led = any(member["Raft State"] == "leader" for member in members)
+        return dataclasses.replace(queue, online=online, leader=queue.leader if is_led else "")
 
     def listed_queues(self, vhost: str) -> list[Queue]:
         """Return the quorum queues with one request. Here a crashed member counts as online, if its node runs."""
