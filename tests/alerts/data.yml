@@ -1055,6 +1055,18 @@ tests:
               dashboard: "/d/freehold-valkey?var-host=data1"
               runbook: "docs/runbooks/ValkeyPrimariesTogether.md"
               summary: "data1 has 2 primaries of the Valkey cluster sessions. If the host fails, they all fail at once."
+  - name: "ValkeyPrimariesTogether: the primary restarted while this Prometheus was down"
+    interval: 15s
+    input_series:
+      - series: 'redis_instance_info{cluster="sessions", instance="data1", port="7000", role="master", run_id="a"}'
+        values: '1 1'
+      - series: 'redis_instance_info{cluster="sessions", instance="data1", port="7000", role="master", run_id="b"}'
+        values: '_ _ _ 1x20'
+      - {series: 'up{cluster="sessions", instance="data1", job="valkey", port="7000"}', values: '1 1 _ 1x20'}
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: ValkeyPrimariesTogether
+        exp_alerts: []
   - name: "ValkeyPrimariesTogether: not yet"
     interval: 15s
     input_series:

@@ -30,6 +30,7 @@ tests:
   - name: "VipHeldTwice: both edge hosts have it"
     interval: 15s
     input_series:
+      - {series: 'up{instance="edge1", job="node"}', values: '1x100'}
       - series: 'node_network_address_info{instance="edge1", held="vip", address="192.0.2.30", device="eth0", job="node", zone="a"}'
         values: '1x100'
       - series: 'node_network_address_info{instance="edge2", held="vip", address="192.0.2.30", device="eth0", job="node", zone="a"}'
@@ -44,6 +45,17 @@ tests:
               dashboard: "/d/freehold-edge"
               runbook: "docs/runbooks/VipHeldTwice.md"
               summary: "2 hosts have the virtual IP at the same time."
+  - name: "VipHeldTwice: it moved while this Prometheus was down"
+    interval: 15s
+    input_series:
+      - {series: 'node_network_address_info{instance="edge1", held="vip", job="node"}', values: '1 1'}
+      - {series: 'node_network_address_info{instance="edge2", held="vip", job="node"}', values: '_ _ _ 1x20'}
+      - {series: 'up{instance="edge1", job="node"}', values: '1 1 _ 1x20'}
+      - {series: 'up{instance="edge2", job="node"}', values: '1 1 _ 1x20'}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: VipHeldTwice
+        exp_alerts: []
   - name: "VipHeldTwice: not yet"
     interval: 15s
     input_series:

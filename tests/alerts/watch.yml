@@ -105,6 +105,14 @@ tests:
               dashboard: "/d/freehold-monitoring?var-host=ops1"
               runbook: "docs/runbooks/PrometheusTellsNobody.md"
               summary: "ops1: Prometheus cannot deliver alerts to Alertmanager (value: 0)."
+  - name: "PrometheusTellsNobody: it dropped an alert in its first seconds"
+    interval: 15s
+    input_series:
+      - {series: 'prometheus_notifications_dropped_total{instance="ops1", job="prometheus"}', values: '0 0 _ 1x40'}
+      - {series: 'process_start_time_seconds{instance="ops1", job="prometheus"}', values: '0 0 _ 35x40'}
+    alert_rule_test:
+      - {eval_time: 3m, alertname: PrometheusTellsNobody, exp_alerts: []}
+      - {eval_time: 8m, alertname: PrometheusTellsNobody, exp_alerts: []}
   - name: "PrometheusTellsNobody: not yet"
     interval: 15s
     input_series:

@@ -232,9 +232,12 @@ groups:
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-valkey"
           runbook: docs/runbooks/ValkeySlotsUncovered.md
       # Quiet while a host is down: there may be no other host for the primary, and HostDown reports the cause.
+      # Only the last scrape counts, as in VipHeldTwice.
       - alert: ValkeyPrimariesTogether
         expr: >-
-          count by (instance, zone, cluster) (redis_instance_info{role="master"}) > 1
+          count by (instance, zone, cluster) (redis_instance_info{role="master"}
+            unless timestamp(redis_instance_info{role="master"})
+              < on (instance, port) group_left () max by (instance, port) (timestamp(up{job="valkey"}))) > 1
           unless on () (count(up{job="valkey"} and on (instance) (max by (instance) (up) == 0)) > 0)
         for: 3m
         labels: {severity: warning}

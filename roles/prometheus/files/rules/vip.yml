@@ -16,8 +16,12 @@ groups:
           summary: "No edge host that answers has the virtual IP, so users reach nothing (value: {{ $value }})."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge"
           runbook: docs/runbooks/VipUnheld.md
+      # Only the last scrape counts. A series that ends while Prometheus is down stays visible for five minutes.
       - alert: VipHeldTwice
-        expr: count(node_network_address_info{held="vip"}) > 1
+        expr: >-
+          count(node_network_address_info{held="vip"}
+            unless timestamp(node_network_address_info{held="vip"})
+              < on (instance) group_left () max by (instance) (timestamp(up{job="node"}))) > 1
         for: 45s
         labels: {severity: critical}
         annotations:

@@ -27,10 +27,12 @@ groups:
             {{ $labels.instance }}: Prometheus failed to evaluate rules {{ $value | humanize }} times within 5 minutes.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-monitoring?var-host={{ $labels.instance }}"
           runbook: docs/runbooks/PrometheusRuleFails.md
+      # In its first seconds, Prometheus may drop an alert. It sends that one again.
       - alert: PrometheusTellsNobody
         expr: >-
           prometheus_notifications_alertmanagers_discovered == 0
-          or increase(prometheus_notifications_dropped_total[5m]) > 0
+          or (increase(prometheus_notifications_dropped_total[5m]) > 0
+            unless on (instance) time() - process_start_time_seconds{job="prometheus"} < 360)
         for: 30s
         labels: {severity: critical}
         annotations:
