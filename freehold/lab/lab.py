@@ -143,13 +143,14 @@ class Lab(LabState):
     def power_cut(self, name: str) -> float:
         """Cut a host's power: first its network link, so that no other host gets a last packet, then its processes.
 
+        Its volumes lose what is not yet on their disks. Its root disk loses nothing.
         Returns the time of the cut by the monotonic clock. On a busy machine, that is seconds after the call.
         """
         host = self.host(name)
         if not host.running:
             raise LabError(f"{name} is not running.")
         cut = run("nsenter", "--target", str(host.pid), "--net", "sh", "-c", "date +%s.%N && ip link set eth0 down")
-        podman("kill", "--signal", "KILL", host.container)
+        podman("kill", "--signal", "KILL", host.container, wrapper=volumes.losing_unsaved(self, name, host.pid))
         ssh.hang_up(self, host.address)
         return float(cut) - time.time() + time.monotonic()
 

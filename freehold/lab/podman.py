@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+from collections.abc import Sequence
 from pathlib import Path
 
 from freehold import paths
@@ -13,8 +14,8 @@ from freehold.lab.machine import run
 CAP_SYS_RESOURCE = 24
 
 
-def podman(*arguments: str, data: str | None = None) -> str:
-    """Return what podman printed, under the labs' own settings."""
+def podman(*arguments: str, data: str | None = None, wrapper: Sequence[str] = ()) -> str:
+    """Return what podman printed, under the labs' own settings. `wrapper` is a command that starts it."""
     file = paths.cache_folder() / "containers.conf"
     settings = containers_conf()
     if not file.exists() or file.read_text(encoding="utf-8") != settings:
@@ -22,7 +23,7 @@ def podman(*arguments: str, data: str | None = None) -> str:
         temporary = file.with_suffix(f".{os.getpid()}")
         temporary.write_text(settings, encoding="utf-8")
         temporary.replace(file)
-    return run("podman", *arguments, data=data, env={"CONTAINERS_CONF": str(file)})
+    return run(*wrapper, "podman", *arguments, data=data, env={"CONTAINERS_CONF": str(file)})
 
 
 def containers_conf() -> str:

@@ -3,13 +3,20 @@
 from __future__ import annotations
 
 import contextlib
+import errno
+import os
+import sys
+import time
 from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
+from freehold.lab import unsaved
 from freehold.lab.machine import LabError, run
 from freehold.lab.podman import podman
 from freehold.lab.state import LabState
+
+RELEASE_SECONDS = 60
 
 
 @dataclass(frozen=True)
@@ -42,10 +49,13 @@ def existing(lab: LabState, host: str) -> list[Volume]:
 def mount(lab: LabState, host: str, volume: Volume) -> None:
     """Create a volume's file system unless it exists, and mount it where podman binds its folders from."""
     point = _folder(lab, host) / volume.name
-    if point.is_mount():
-        return
-    point.mkdir(parents=True, exist_ok=True)
     file = point.with_suffix(".ext4")
+    if point.is_mount():
+        if not _is_shut_down(point):
+            return
+        unmount(lab, host, volume)
+        _wait_until_released(file)
+    point.mkdir(parents=True, exist_ok=True)
     if not file.exists():
         temporary = file.with_suffix(".new")
         with temporary.open("wb") as new:
@@ -57,6 +67,29 @@ def mount(lab: LabState, host: str, volume: Volume) -> None:
     # Direct I/O: with this machine's page cache, an fsync of one host would wait for the writes of all others.
     with contextlib.suppress(LabError):  # not every file system can
         run("losetup", "--direct-io=on", device)
+
+
+def losing_unsaved(lab: LabState, host: str, pid: int) -> list[str]:
+    """Return what to put before the command that kills a host, so that writes without `fsync` are lost."""
+    return [sys.executable, "-I", unsaved.__file__, str(pid), str(_folder(lab, host))]
+
+
+def _is_shut_down(point: Path) -> bool:
+    """Return whether a mounted volume has had a power cut. Unlike a write, this check needs no root."""
+    try:
+        os.getxattr(point, "user.any")
+    except OSError as error:
+        return error.errno == errno.EIO
+    return False
+
+
+def _wait_until_released(file: Path) -> None:
+    """Wait until no process of the dead host has the volume, or a new mount would get the same unusable one."""
+    give_up = time.monotonic() + RELEASE_SECONDS
+    while device := run("losetup", "--noheadings", "--output=NAME", "--associated", str(file)).strip():
+        if time.monotonic() > give_up:
+            raise LabError(f"The volume {file} is still in use. `sudo fuser -vm {device}` may show by what.")
+        time.sleep(0.1)
 
 
 def unmount(lab: LabState, host: str, volume: Volume) -> None:

@@ -108,6 +108,16 @@ def test_a_host_comes_back_from_a_power_cut_as_it_was(lab: Lab, host: HostSpec) 
     assert lab.up(host) is False
 
 
+def test_a_power_cut_loses_writes_without_fsync(lab: Lab, host: HostSpec) -> None:
+    """Otherwise a store that saves nothing would pass every test. The overlay is what a container has."""
+    mount = "mkdir a b c && mount -t overlay -o lowerdir=a,upperdir=b,workdir=c overlay /mnt"
+    write = "echo lost > lost && echo saved > saved && sync saved ."
+    lab.ssh(host.address, f"sudo sh -c 'cd {DATA} && {mount} && {write}'")
+    lab.power_cut(host.name)
+    assert lab.up(host) is True
+    assert lab.ssh(host.address, f"cat {DATA}/lost {DATA}/saved") == "saved\n"
+
+
 @pytest.mark.skipif(not hybrid_cgroups(), reason="Hosts get weights on machines with hybrid cgroups only.")
 def test_hosts_come_before_all_that_a_test_starts(lab: Lab, host: HostSpec) -> None:
     """Each process of a playbook has its own session, and the kernel divides CPU time by session, not by nice value."""
