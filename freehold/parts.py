@@ -141,6 +141,9 @@ PARTS: dict[str, Part] = {
         "programs that are killed or stay down, and full disks",
         _in_lab("crashes", "tests/system", "tests/chaos", layout="three"),
     ),
+    "blackouts": Part(
+        "power cuts of all hosts, and files that were not saved", _in_lab("blackouts", "tests/chaos", layout="three")
+    ),
     "hangs": Part(
         "programs, disks and networks that hang during orders", _in_lab("hangs", "tests/chaos", layout="three")
     ),

@@ -87,7 +87,7 @@ def test_every_slow_test_belongs_to_a_part() -> None:
         "access",
         "tasks",
         *("edge", "edge-network", "volumes", "encryption-rotation"),
-        *("aws-three", "aws-host", "drills-hosts", "hosts-replaced", "crashes", "hangs"),
+        *("aws-three", "aws-host", "drills-hosts", "hosts-replaced", "crashes", "hangs", "blackouts"),
         *("needs", "daily", "compose", "valkey", "tutorial", "empty", "receipts", "encryption"),
         *("lab", "aws", "watching", "services", "scaling", "hosts", "stores", "tiers", "servers", "upgrade", "package"),
         "servers-habits",

@@ -1,0 +1,80 @@
+"""One host loses its power at a bad moment, and must come back without help."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from tests.support import faults, hangs, health, watch
+from tests.support.site import PATIENCE_SECONDS, Site
+
+REPLICAS = "freehold-replicas svc-orders-api@1 svc-orders-worker@1"
+LAYERS = "/var/lib/containers/storage/overlay-layers/layers.json"
+PATRONICTL = "sudo patronictl -c /etc/freehold/patroni"
+FREEZE = """
+until pid=$(pgrep --oldest --full "^/usr/lib/postgresql/[0-9]+/bin/$1 (-D|--pgdata)"); do sleep 0.01; done
+while { read -r _; read -r _ written; } < /proc/$pid/io && ((written < 1000000)); do :; done
+kill -STOP $pid
+"""
+
+pytestmark = pytest.mark.slow("three minutes", "blackouts")
+
+
+@pytest.mark.parametrize("is_saved", [True, False])
+def test_replicas_start_after_a_power_cut_that_follows_a_pull(site: Site, is_saved: bool) -> None:
+    """The image is either on the disk, or removed and pulled again."""
+    host = site.groups["app"][-1]
+    image = site.ask(host, "sudo podman inspect --format '{{.ImageName}}' orders-api-1").strip()
+    compare = f"sudo cmp {LAYERS} /var/lib/containers/saved-layers.json 2>&1 || true"
+    with faults.stopped(site, [host], REPLICAS if is_saved else f"{REPLICAS} freehold-save-images.path"):
+        site.ask(host, "sudo systemctl stop 'svc-*@*.service' && sudo podman rmi --all", seconds=PATIENCE_SECONDS)
+        site.ask(host, f"sudo podman pull --quiet {image}", seconds=PATIENCE_SECONDS)
+        if is_saved:
+            watch.wait_for(lambda: site.ask(host, compare).splitlines(), pause=0.2)
+        # Another program's fsync saves the names of all new files, but not their contents.
+        site.ask(host, "sudo sync /var/lib/containers")
+        site.lab.power_cut(host)
+        site.lab.power_on(host)
+    health.wait_until_whole(site)
+    repair = site.ask(host, "sudo journalctl --unit=freehold-repair-images --invocation=0 --output=cat")
+    assert ("Deleted damaged image" in repair) != is_saved
+    site.ask(host, "sudo podman system check --quick", seconds=PATIENCE_SECONDS)
+
+
+def test_valkey_starts_with_zeros_in_place_of_its_last_writes(site: Site) -> None:
+    """The power must fail during a write for that, so the test adds them itself."""
+    host, unit = site.groups["valkey"][-1], "valkey-server@sessions-2"
+    log = "/var/lib/valkey/sessions-2/appendonlydir/*.incr.aof"
+    signal = f"systemctl kill {unit} --signal"
+    site.ask(host, f"sudo sh -c '{signal}=STOP; truncate --size=+100000 {log}; {signal}=KILL'")
+    health.wait_until_whole(site)
+    assert "Removed 100000 zero bytes" in site.ask(host, f"sudo journalctl --unit={unit} --invocation=0")
+
+
+def leader(site: Site, asked: str) -> str:
+    """Return the host that has Patroni's lease; empty if none has, or if etcd does not answer."""
+    members = json.loads(site.ask(asked, f"{PATRONICTL} list --format=json || echo []"))
+    return next((one["Member"] for one in members if one["Role"] == "Leader"), "")
+
+
+@pytest.mark.parametrize("program", ["pg_basebackup", "pg_rewind"])
+def test_a_half_written_database_is_copied_again(site: Site, program: str) -> None:
+    """The program is frozen as soon as it has written a megabyte, and then the power fails."""
+    health.wait_until_whole(site)
+    primary = site.primary()
+    host = primary if program == "pg_rewind" else max(set(site.groups["data"]) - {primary})
+    other = max(set(site.groups["data"]) - {host})
+    site.ask(host, "cat > freeze && sudo systemd-run --nice=-20 --same-dir bash freeze " + program, FREEZE)
+    if program == "pg_rewind":
+        with hangs.cable(site, host):
+            watch.wait_for(lambda: [] if leader(site, other) not in {"", host} else ["no other primary"])
+    else:
+        site.ask(host, f"{PATRONICTL} reinit freehold {host} --force")
+    frozen = f"pgrep --runstates T --exact {program} > /dev/null || echo it is not frozen"
+    watch.wait_for(lambda: site.ask(host, frozen).splitlines())
+    site.ask(host, "sudo sync /var/lib/postgresql")
+    site.lab.power_cut(host)
+    site.lab.power_on(host)
+    health.wait_until_whole(site)
+    assert "half-written" in site.ask(host, "sudo journalctl --unit=patroni --invocation=0")
