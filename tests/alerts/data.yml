@@ -690,6 +690,37 @@ tests:
       - eval_time: 6m
         alertname: RabbitmqCopyMissing
         exp_alerts: []
+  - name: "RabbitmqCopyBehind: one copy of an idle queue is stuck"
+    interval: 15s
+    input_series:
+      - series: 'rabbitmq_detailed_raft_log_last_applied_index{instance="data1", queue="intake-1", vhost="orders"}'
+        values: '770x100'
+      - series: 'rabbitmq_detailed_raft_log_last_applied_index{instance="data2", queue="intake-1", vhost="orders"}'
+        values: '1569x100'
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: RabbitmqCopyBehind
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: data1, queue: intake-1, vhost: orders}
+            exp_annotations:
+              summary: "The copy of the queue intake-1 in orders on data1 is minutes behind the others, at entry 770."
+              dashboard: "/d/freehold-rabbitmq"
+              runbook: "docs/runbooks/RabbitmqCopyBehind.md"
+  - name: "RabbitmqCopyBehind: a busy queue is scraped at different moments, and another is idle"
+    interval: 15s
+    input_series:
+      - series: 'rabbitmq_detailed_raft_log_last_applied_index{instance="data1", queue="intake-1", vhost="orders"}'
+        values: '0+1000x100'
+      - series: 'rabbitmq_detailed_raft_log_last_applied_index{instance="data2", queue="intake-1", vhost="orders"}'
+        values: '2000+1000x100'
+      - series: 'rabbitmq_detailed_raft_log_last_applied_index{instance="data1", queue="intake-2", vhost="orders"}'
+        values: '7x100'
+      - series: 'rabbitmq_detailed_raft_log_last_applied_index{instance="data2", queue="intake-2", vhost="orders"}'
+        values: '7x100'
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: RabbitmqCopyBehind
+        exp_alerts: []
   - name: "RabbitmqConnectionsFull: 17,000 of 20,000"
     interval: 15s
     input_series:

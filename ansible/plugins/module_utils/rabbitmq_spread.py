@@ -27,8 +27,8 @@ QUEUES = "/usr/lib/rabbitmq/bin/rabbitmq-queues"
 # After a start, the members on this node need some seconds to catch up. The program waits for that, rather than for its
 # next run.
 WAIT_SECONDS, PAUSE_SECONDS = 45, 2
-# The states of a member that runs and has loaded its data.
-UP = frozenset({"leader", "follower", "await_condition", "pre_vote", "candidate"})
+# The states of a member that runs and has loaded its data. In await_condition, it takes neither entries nor the lead.
+UP = frozenset({"leader", "follower", "pre_vote", "candidate"})
 
 
 class ApiError(Exception):

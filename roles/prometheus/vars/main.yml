@@ -34,7 +34,7 @@ __prometheus_jobs:
     port: "{{ topology_ports.rabbitmq_prometheus }}"
     path: /metrics/detailed
     params: {family: [queue_coarse_metrics, queue_consumer_count, ra_metrics]}
-    drop: "{{ __prometheus_go }}|rabbitmq_detailed_raft_(log|entry)_.+"
+    drop: "{{ __prometheus_go }}|rabbitmq_detailed_raft_(log_(commit|snapshot|last_written)|entry)_.+"
   - name: postgres
     groups: [postgres]
     port: "{{ topology_ports.postgres_exporter }}"

@@ -133,6 +133,20 @@ groups:
             Copies left: {{ $value }}.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-rabbitmq"
           runbook: docs/runbooks/RabbitmqCopyMissing.md
+      - alert: RabbitmqCopyBehind
+        # Brokers are scraped at different moments, so a busy copy is always a little behind another.
+        expr: >-
+          rabbitmq_detailed_raft_log_last_applied_index{queue!=""}
+          < on (vhost, queue) group_left
+          max by (vhost, queue) (min_over_time(rabbitmq_detailed_raft_log_last_applied_index[2m]))
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The copy of the queue {{ $labels.queue }} in {{ $labels.vhost }} on {{ $labels.instance }}
+            is minutes behind the others, at entry {{ $value | printf "%.0f" }}.
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-rabbitmq"
+          runbook: docs/runbooks/RabbitmqCopyBehind.md
       - alert: RabbitmqConnectionsFull
         expr: rabbitmq_process_open_fds / rabbitmq_process_max_fds > 0.8
         for: 1m
