@@ -143,6 +143,8 @@ __rabbitmq_files:
   - {src: distribution.config.j2, dest: /etc/rabbitmq/distribution.config, group: rabbitmq, mode: "0640"}
   - {src: advanced.config.j2, dest: /etc/rabbitmq/advanced.config, group: rabbitmq, mode: "0640"}
   - {src: disk-guard.script.j2, dest: /etc/rabbitmq/disk-guard.script}
+  - {copy: raft-fix.erl, dest: /etc/rabbitmq/raft-fix.erl}
+  - {copy: raft-fix.script, dest: /etc/rabbitmq/raft-fix.script}
   - {copy: rejoin.script, dest: /etc/rabbitmq/rejoin.script}
   - {content: "[rabbitmq_management, rabbitmq_prometheus].\n", dest: /etc/rabbitmq/enabled_plugins}
   - content: "{{ rabbitmq_erlang_cookie }}"
