@@ -1,8 +1,9 @@
-"""One host loses its power at a bad moment, and must come back without help."""
+"""One host loses its power or network at a bad moment, and must come back without help."""
 
 from __future__ import annotations
 
 import json
+import time
 
 import pytest
 
@@ -17,6 +18,10 @@ until pid=$(pgrep --oldest --full "^/usr/lib/postgresql/[0-9]+/bin/$1 (-D|--pgda
 while { read -r _; read -r _ written; } < /proc/$pid/io && ((written < 1000000)); do :; done
 kill -STOP $pid
 """
+# Leaves more WAL since the last checkpoint than wal_keep_size.
+NEW_SEGMENTS = r"SELECT pg_logical_emit_message(true, 'test', ''), pg_switch_wal() \watch interval=0.1 count=5"
+# Ends with the connection, when the server is demoted.
+LOCAL_WRITES = r"SELECT FROM pg_logical_emit_message(false, 'test', '', true) \watch 0.5"
 
 pytestmark = pytest.mark.slow("three minutes", "blackouts")
 
@@ -58,17 +63,37 @@ def leader(site: Site, asked: str) -> str:
     return next((one["Member"] for one in members if one["Role"] == "Leader"), "")
 
 
+def isolate(site: Site, primary: str) -> None:
+    """Take the primary off the network until another has taken over. Meanwhile, it writes what no other host gets."""
+    other = max(set(site.groups["data"]) - {primary})
+    site.ask(primary, "sudo -u postgres psql -X -v ON_ERROR_STOP=1", NEW_SEGMENTS)
+    site.ask(
+        primary, 'sudo systemd-run --collect --uid=postgres -p "StandardInputData=$(base64 -w0)" psql', LOCAL_WRITES
+    )
+    with hangs.cable(site, primary):
+        watch.wait_for(lambda: [] if leader(site, other) not in {"", primary} else ["no other primary"])
+
+
+def test_a_primary_that_lost_its_network_needs_no_new_copy(site: Site) -> None:
+    """A checkpoint at its demotion would remove the WAL that the rewind needs."""
+    health.wait_until_whole(site)
+    host, began = site.primary(), int(time.time())
+    isolate(site, host)
+    health.wait_until_whole(site)
+    said = site.ask(host, f"sudo journalctl --unit=patroni --since=@{began} --grep='pg_rewind|basebackup'")
+    assert "pg_rewind exit code=0" in said
+    assert "basebackup" not in said
+
+
 @pytest.mark.parametrize("program", ["pg_basebackup", "pg_rewind"])
 def test_a_half_written_database_is_copied_again(site: Site, program: str) -> None:
     """The program is frozen as soon as it has written a megabyte, and then the power fails."""
     health.wait_until_whole(site)
     primary = site.primary()
     host = primary if program == "pg_rewind" else max(set(site.groups["data"]) - {primary})
-    other = max(set(site.groups["data"]) - {host})
     site.ask(host, "cat > freeze && sudo systemd-run --nice=-20 --same-dir bash freeze " + program, FREEZE)
     if program == "pg_rewind":
-        with hangs.cable(site, host):
-            watch.wait_for(lambda: [] if leader(site, other) not in {"", host} else ["no other primary"])
+        isolate(site, host)
     else:
         site.ask(host, f"{PATRONICTL} reinit freehold {host} --force")
     frozen = f"pgrep --runstates T --exact {program} > /dev/null || echo it is not frozen"

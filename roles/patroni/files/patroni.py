@@ -45,6 +45,7 @@ def main() -> None:
     api.RestApiServer.handle_error = handle_error
     sys.path.append(f"{__file__}.d")
     postgresql.Postgresql = import_module("half_written").guarded(postgresql.Postgresql)
+    import_module("demotion").skip_checkpoint(ha.Ha)
     if seconds := int(os.environ.get("DISK_TIMEOUT", "0")):
         import_module("disk_watch").watch_disk(ha.Ha, seconds)
     patroni.main()

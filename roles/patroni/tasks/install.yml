@@ -4,6 +4,7 @@
   freehold.platform.config_files:
     files:
       - {src: createcluster.conf.j2, dest: /etc/postgresql-common/createcluster.d/freehold.conf}
+      - {copy: demotion.py, dest: "{{ __patroni_program }}.d/demotion.py"}
       - {copy: disk_watch.py, dest: "{{ __patroni_program }}.d/disk_watch.py"}
       - {copy: half_written.py, dest: "{{ __patroni_program }}.d/half_written.py"}
       - {copy: patroni.py, dest: "{{ __patroni_program }}", mode: "0755"}
