@@ -17,7 +17,7 @@
     owner: root
     group: root
     extra_opts: "{{ ['--strip-components=1'] + __grafana_left_out | map('regex_replace', '^', '--exclude=') }}"
-    creates: "{{ __grafana_home }}/bin/grafana"
+    creates: "{{ __grafana_home }}/unpacked"
   when: __grafana_given
 
 - name: Install unzip
@@ -40,8 +40,16 @@
     dest: "{{ __grafana_plugins }}"
     owner: root
     group: root
-    creates: "{{ __grafana_plugins }}/{{ __grafana_logs_artifact.name }}/plugin.json"
+    creates: "{{ __grafana_plugins }}/unpacked"
   when: __grafana_given and __grafana_logs_given
+
+# After an interruption or a power cut, any other file can exist without being complete.
+- name: Mark the folders whose files are all on the disk
+  ansible.builtin.command:
+    cmd: sh -e -c 'sync --file-system {{ item }} && touch {{ item }}/unpacked'
+    creates: "{{ item }}/unpacked"
+  loop: "{{ [__grafana_home] + ([__grafana_plugins] if __grafana_logs_given else []) }}"
+  when: __grafana_given
 
 - name: Create the user grafana
   ansible.builtin.user:
