@@ -105,6 +105,7 @@ actions:
 
 UNIT = "rabbitmq-server"
 SPREAD = "freehold-rabbitmq-spread"
+MANUAL = "docs/reference/rabbitmq.md"
 COOKIE = f"{HOME}/.erlang.cookie"
 CONTROL = "/usr/sbin/rabbitmqctl"
 QUEUES = "/usr/lib/rabbitmq/bin/rabbitmq-queues"
@@ -325,10 +326,19 @@ class Node:
         return all(self.name in queue.online for queue in self._queues(self._parameters["name"]))
 
     def _whole(self) -> bool:
+        """Return True if every node runs and every queue has all its members; else raise ApiError with what lacks."""
         nodes = {f"rabbit@{name}" for name in self._parameters["addresses"]}
-        if self._api(self._parameters["name"]).running_nodes() != nodes:
-            return False
-        return all(queue.whole and queue.members == nodes for queue in self._queues(self._parameters["name"]))
+        if (running := self._api(self._parameters["name"]).running_nodes()) != nodes:
+            raise ApiError(f"running: {', '.join(sorted(running))}; expected: {', '.join(sorted(nodes))}")
+        for queue in self._queues(self._parameters["name"]):
+            name = f"{queue.name} in {queue.vhost}"
+            if strangers := queue.members - nodes:
+                raise ApiError(f"{name} still has {', '.join(sorted(strangers))}, which is not in the inventory")
+            if lacking := nodes - (queue.members & queue.online):
+                raise ApiError(f"{name} lacks {', '.join(sorted(lacking))}; see {MANUAL}#replace-a-damaged-copy")
+            if not queue.whole:
+                raise ApiError(f"{name} has no leader; see {MANUAL}#elect-a-leader")
+        return True
 
     def _queues(self, host: str) -> list[Queue]:
         """Return the quorum queues, as the broker on a host reports them."""
