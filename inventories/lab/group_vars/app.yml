@@ -4,4 +4,4 @@ cpus: 1
 fleet_volumes:
   - name: containers
     size_mb: 6144
-    paths: [/var/lib/containers]
+    paths: [/var/lib/containers, /var/lib/freehold-volumes]

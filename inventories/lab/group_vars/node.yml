@@ -9,4 +9,4 @@ fleet_volumes:
   # On another disk than etcd, which must write within a fraction of a second while images are copied.
   - name: images
     size_mb: 12288
-    paths: [/var/lib/containers, /var/lib/docker-registry, /var/lib/swift]
+    paths: [/var/lib/containers, /var/lib/docker-registry, /var/lib/swift, /var/lib/freehold-volumes]

@@ -83,6 +83,7 @@ class Volume:
         """Wait until no other process of this host works on the volume."""
         # Containers can create files that run as root.
         Path(VOLUMES).mkdir(0o700, exist_ok=True)
+        Path(VOLUMES).chmod(0o700)  # it exists already if a disk is mounted there
         self.home.mkdir(exist_ok=True)
         with (self.home / "lock").open("wb") as file:
             fcntl.flock(file, fcntl.LOCK_EX)
