@@ -656,6 +656,74 @@ tests:
       - eval_time: 2m
         alertname: RabbitmqPartition
         exp_alerts: []
+  - name: "RabbitmqNoLeader: the last leader's figures stand still"
+    interval: 15s
+    input_series:
+      - series: 'rabbitmq_detailed_raft_term_total{instance="data2", queue="intake-1", vhost="orders"}'
+        values: '7x100'
+      - series: 'rabbitmq_detailed_queue_process_reductions_total{instance="data1", queue="intake-1", vhost="orders"}'
+        values: '0+9x4 36x100'
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: RabbitmqNoLeader
+        exp_alerts:
+          - exp_labels: {severity: critical, queue: intake-1, vhost: orders}
+            exp_annotations:
+              summary: "The queue intake-1 in orders has no leader, so it accepts and delivers no messages. Running copies: 1."
+              dashboard: "/d/freehold-rabbitmq"
+              runbook: "docs/runbooks/RabbitmqNoLeader.md"
+  - name: "RabbitmqNoLeader: the leader's broker is down, and no other takes over"
+    interval: 15s
+    input_series:
+      - series: 'rabbitmq_detailed_raft_term_total{instance="data2", queue="intake-1", vhost="orders"}'
+        values: '7x100'
+      - {series: 'up{instance="data1", job="rabbitmq_queues"}', values: '0x100'}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: RabbitmqNoLeader
+        exp_alerts:
+          - exp_labels: {severity: critical, queue: intake-1, vhost: orders}
+            exp_annotations:
+              summary: "The queue intake-1 in orders has no leader, so it accepts and delivers no messages. Running copies: 1."
+              dashboard: "/d/freehold-rabbitmq"
+              runbook: "docs/runbooks/RabbitmqNoLeader.md"
+  - name: "RabbitmqNoLeader: the lead moves, and a classic queue is idle"
+    interval: 15s
+    input_series:
+      - series: 'rabbitmq_detailed_raft_term_total{instance="data2", queue="intake-1", vhost="orders"}'
+        values: '7x100'
+      - series: 'rabbitmq_detailed_queue_process_reductions_total{instance="data1", queue="intake-1", vhost="orders"}'
+        values: '0+9x4 36x100'
+      - series: 'rabbitmq_detailed_queue_process_reductions_total{instance="data2", queue="intake-1", vhost="orders"}'
+        values: '_x6 0+9x100'
+      - series: 'rabbitmq_detailed_queue_process_reductions_total{instance="data1", queue="classic", vhost="orders"}'
+        values: '5x100'
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: RabbitmqNoLeader
+        exp_alerts: []
+  - name: "RabbitmqNoLeader: the leader's broker runs, but has no metrics"
+    interval: 15s
+    input_series:
+      - series: 'rabbitmq_detailed_raft_term_total{instance="data2", queue="intake-1", vhost="orders"}'
+        values: '7x100'
+      - {series: 'up{instance="data1", job="rabbitmq_queues"}', values: '0x100'}
+      - {series: 'unit_memory_bytes{instance="data1", unit="rabbitmq-server.service"}', values: '1000x100'}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: RabbitmqNoLeader
+        exp_alerts: []
+  - name: "RabbitmqNoLeader: scrapes are rare"
+    interval: 4m
+    input_series:
+      - series: 'rabbitmq_detailed_raft_term_total{instance="data1", queue="intake-1", vhost="orders"}'
+        values: '7x10'
+      - series: 'rabbitmq_detailed_queue_process_reductions_total{instance="data1", queue="intake-1", vhost="orders"}'
+        values: '0+9x10'
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: RabbitmqNoLeader
+        exp_alerts: []
   - name: "RabbitmqCopyMissing: one copy has crashed"
     interval: 15s
     input_series:

@@ -120,6 +120,23 @@ groups:
             The cluster is split.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-rabbitmq?var-host={{ $labels.instance }}"
           runbook: docs/runbooks/RabbitmqPartition.md
+      # Only a leader reports its work, every 5 s, also if its queue is idle. Quiet while a running broker has no
+      # metrics, because it may be the leader, and if scrapes are too rare to show a change.
+      - alert: RabbitmqNoLeader
+        expr: >-
+          count by (vhost, queue) (
+          rabbitmq_detailed_raft_term_total{queue!=""} and count_over_time(rabbitmq_detailed_raft_term_total[3m]) > 2)
+          unless on (vhost, queue) changes(rabbitmq_detailed_queue_process_reductions_total[3m]) > 0
+          unless on () (
+          up{job="rabbitmq_queues"} == 0 and on (instance) unit_memory_bytes{unit="rabbitmq-server.service"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            The queue {{ $labels.queue }} in {{ $labels.vhost }} has no leader, so it accepts and delivers no messages.
+            Running copies: {{ $value }}.
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-rabbitmq"
+          runbook: docs/runbooks/RabbitmqNoLeader.md
       # Only a running copy has this metric. Other alerts report a broker that is down.
       - alert: RabbitmqCopyMissing
         expr: >-
