@@ -23,6 +23,8 @@ RCLONE = "sudo freehold-backup rclone"
 NOTES = "SELECT string_agg(text, ' ' ORDER BY text) FROM notes"
 # The goal for a database of 1 GB.
 RESTORE_SECONDS = 300
+FIND_TEST = "find /var/lib/postgresql -maxdepth 2 -name test"
+UNTIL_TEST_BEGINS = f"timeout 200 sh -c 'until {FIND_TEST} | grep -q .; do sleep 0.1; done'"
 
 
 def note(site: Site, text: str) -> str:
@@ -102,6 +104,36 @@ def test_the_nightly_test_notices_missing_wal_until_the_next_backup(site: Site) 
     watch.wait_for(lambda: [] if watch.query(site, recorded) else [recorded])
 
 
+@pytest.mark.slow("a minute", "backups")
+def test_the_next_night_removes_an_interrupted_test(site: Site) -> None:
+    """Another host has done that night's test."""
+    host, other = site.groups["data"][-1], site.groups["data"][0]
+    script = f"""
+        systemd-run --collect --unit=interrupted freehold-backup test
+        {UNTIL_TEST_BEGINS}
+        systemctl stop interrupted
+    """
+    site.ask(host, "sudo sh -e", script, RESTORE_SECONDS)
+    site.ask(other, "sudo freehold-backup test", seconds=600)
+    site.ask(host, "sudo systemctl start freehold-restore-test", seconds=600)
+    assert site.ask(host, f"sudo {FIND_TEST}") == ""
+
+
+@pytest.mark.slow("a minute", "backups")
+def test_a_restore_stops_before_the_disk_is_full(site: Site) -> None:
+    """A file takes the room, as WAL does that has been written since the backup."""
+    host = site.groups["data"][0]
+    script = f"""
+        cd /var/lib/postgresql; trap 'rm -f filler' EXIT
+        freehold-backup test &
+        {UNTIL_TEST_BEGINS}
+        fallocate --length $(($(df --output=avail --block-size=1M . | tail -1) - 750))M filler
+        wait
+    """
+    assert "MB were left" in json.loads(site.ask(host, "sudo sh -e", script, 600))["test buckets"]
+    assert site.ask(host, f"sudo {FIND_TEST}") == ""
+
+
 @pytest.mark.slow("two minutes", "backups")
 def test_backups_are_encrypted_and_incremental_until_a_full_one_is_due_and_expire(site: Site) -> None:
     host, pgbackrest = site.primary(), "sudo -u postgres pgbackrest --stanza=main --repo=1"
@@ -156,7 +188,11 @@ def test_an_s3_address_as_the_second_place_gets_everything_and_may_fail(site: Si
             assert stored.startswith(b"RCLONE")
             assert b"private" not in stored
             s3.delete_object(Bucket=buckets.PUBLIC, Key=name)
-        assert set(on_primary(site, "back-up").values()) == {""}
+        # A bucket that fails stops neither the others nor the deletion of what has expired.
+        site.ask(server, f"{RCLONE} rcat offsite:replaced/20200101T000000Z/pictures/{name}", "expired")
+        site.ask(site.primary(), """sudo sed -i 's/"pictures"/"gone",&/' /etc/freehold/backup/settings.json""")
+        assert [error[:5] for error in on_primary(site, "back-up").values() if error] == ["gone:"]
+        site.ask(site.primary(), """sudo sed -i 's/"gone",//' /etc/freehold/backup/settings.json""")
         assert site.ask(server, f"{RCLONE} cat offsite:replaced --include {name}") == "private words"
         assert on_primary(site, "test") == {"test buckets": "", "test offsite": ""}
         moment = datetime.fromisoformat(note(site, "early")).timestamp()

@@ -103,10 +103,13 @@ def back_up_objects(place: str) -> None:
             rclone("sync", kept, f"bucket-{name}:{name}", f"{place}:objects/{name}")
         except BackupError as error:
             errors.append(f"{name}: {error}")
+    try:  # also after a failure, whose cause may be that the place is full
+        for name in _expired(f"{place}:replaced"):
+            rclone("purge", f"{place}:replaced/{name}")
+    except BackupError as error:
+        errors.append(f"expired objects: {error}")
     if errors:
         raise BackupError("; ".join(errors))
-    for name in _expired(f"{place}:replaced"):
-        rclone("purge", f"{place}:replaced/{name}")
 
 
 def recover_objects() -> None:

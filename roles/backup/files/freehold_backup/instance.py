@@ -24,6 +24,8 @@ LIMITS = {
 }
 # Space for WAL, and for the running database.
 SPARE_BYTES = 1536 << 20
+# A replay is given up below this. By default, RabbitMQ accepts no messages below 512 MB.
+LEAST_BYTES = 768 << 20
 
 
 def live() -> Path:
@@ -60,7 +62,7 @@ class Instance:
             run("install", "--directory", "--mode=0700", self.folder, as_postgres=True)
             pgbackrest("restore", f"--pg1-path={self.folder}", f"--set={backup['label']}", *target, place=place)
             self._start(programs, is_readable=bool(target))
-            self._wait(self._has_paused if target else self._is_primary)
+            self._wait(lambda: self._has_replayed(pauses=bool(target)))
         except BaseException:
             self.remove()
             raise
@@ -117,6 +119,15 @@ class Instance:
         if "recovery stopping before" not in self._said():
             raise BackupError(f"PostgreSQL paused before it reached the time: {last_lines(self._said())}")
         return True
+
+    def _has_replayed(self, *, pauses: bool) -> bool:
+        """Raise BackupError before the disk is full. The size of a backup does not tell how much its WAL adds."""
+        if (free := shutil.disk_usage(self.folder).free) < LEAST_BYTES:
+            raise BackupError(
+                f"The restore was stopped, because only {free >> 20} MB were left in {self.folder.parent}. "
+                "Make room there, and try again."
+            )
+        return self._has_paused() if pauses else self._is_primary()
 
     def _runs(self) -> bool:
         return subprocess.call(["systemctl", "is-active", "--quiet", self._unit]) == 0

@@ -30,6 +30,7 @@ def test(*, only_due: bool) -> dict[str, str]:
     """Test a restore from each place. Return its error, or an empty text."""
     results = {}
     with locked("test"):
+        Instance("test").remove()  # of an interrupted test, also if another host has done this night's
         for place in settings()["places"]:
             key = f"{schedule.TEST} {place}"
             try:
