@@ -1,4 +1,9 @@
 ---
+- name: Keep scaled services from starting again after their last backup
+  ansible.builtin.systemd_service:
+    name: freehold-replicas
+    state: stopped
+
 # The operator may replace the host, which then starts with this backup.
 - name: Stop the services with volumes, and back the volumes up
   ansible.builtin.command: "{{ __service_keeper_dir }}/volumes.py back-up stop"
