@@ -7,6 +7,7 @@ import time
 
 import pytest
 
+from freehold.service_volumes import PROGRAM
 from tests.support import faults, hangs, health, watch
 from tests.support.site import PATIENCE_SECONDS, Site
 
@@ -55,6 +56,21 @@ def test_valkey_starts_with_zeros_in_place_of_its_last_writes(site: Site) -> Non
     site.ask(host, f"sudo sh -c '{signal}=STOP; truncate --size=+100000 {log}; {signal}=KILL'")
     health.wait_until_whole(site)
     assert "Removed 100000 zero bytes" in site.ask(host, f"sudo journalctl --unit={unit} --invocation=0")
+
+
+def test_a_closed_volume_stays_closed(site: Site) -> None:
+    """Otherwise its services would start on two hosts."""
+    host, home, file = site.groups["app"][-1], "/var/lib/freehold-volumes/cut", "/etc/freehold/volumes/cut.json"
+    settings = json.dumps({"services": ["cut"], "storage": "", "bucket": "", "key": ""})
+    site.ask(host, f"sudo mkdir -p {home}/open $(dirname {file}) && sudo tee {file}", settings)
+    try:
+        site.ask(host, f"sudo sync --file-system {home} && sudo {PROGRAM} close cut")
+        site.lab.power_cut(host)
+        site.lab.power_on(host)
+        health.wait_until_whole(site)
+        assert site.ask(host, f"sudo ls {home} --ignore=lock") == "closed\n"
+    finally:
+        site.ask(host, f"sudo rm -r {home} {file}")
 
 
 def leader(site: Site, asked: str) -> str:

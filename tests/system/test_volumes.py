@@ -24,16 +24,17 @@ from tests.support.site import Site
 
 pytestmark = pytest.mark.slow("thirty minutes", "volumes")
 
-WEB, READER, VOLUME = "keeper", "reader", "kept"
+WEB, READER, SCALED, VOLUME = "keeper", "reader", "scaled", "kept"
 HOME, SECONDS = f"/var/lib/freehold-volumes/{VOLUME}", 900
 SETTINGS = f"/etc/freehold/volumes/{VOLUME}.json"
 ROUTE = {"path": "/kept/", "timeout_ms": 30_000}
+SCALING = {"min": 1, "max": 1, "metrics": [{"name": "cpu", "target": 0.7}]}
 LISTING = "find /data -printf '%p %y %U %G %m %l %s\\n' | grep -v ' d ' | sort; stat -c '%u %a' /data /data/empty"
 
 
 @dataclass(frozen=True)
 class Placed:
-    """Two services with one volume."""
+    """Three services with one volume."""
 
     site: Site
     archive: Path
@@ -53,7 +54,8 @@ class Placed:
         }
         web = {"name": WEB, "port": 8000, "command": ["python3", "/program.py"], "routes": [ROUTE]}
         reader = {"name": READER, "replicas": 0, "volumes": [f"{VOLUME}:/data:ro"]}
-        added = [common | web | {"volumes": [f"{VOLUME}:/data"]}, common | reader]
+        scaled = {"name": SCALED, "port": 8000, "command": ["python3", "-m", "http.server"], "scaling": SCALING}
+        added = [common | {"volumes": [f"{VOLUME}:/data"]} | one for one in (web, reader, scaled)]
         variables = {"services": "{{ topology_order_services + added }}", "added": added}
         variables_file(self.site).write_text(json.dumps(variables), "utf-8")
 
@@ -141,16 +143,47 @@ def test_a_restore_brings_back_one_moment_and_can_be_undone(site: Site, client: 
     eventually(client, "/kept/note", "later\n")
 
 
-def add_backup(site: Site, host: str, made: datetime) -> None:
-    """Back up the volume with an earlier time."""
+def test_a_restore_without_room_is_refused(site: Site, client: httpx.Client) -> None:
+    """On a server, the databases have the same disk."""
+    host = site.groups["app"][0]
+    site.ask(host, f"sudo sh -c 'head -c 50M /dev/urandom >{HOME}/open/data/large' && sudo {PROGRAM} back-up")
+    free = int(site.ask(host, f"sudo df --output=avail --block-size=1M {HOME}").split()[1])
+    site.ask(host, f"sudo fallocate --length {free - 1030}M {HOME}/filler")
+    try:
+        with pytest.raises(AssertionError, match=r"needs\s+5\d\s+MB"):
+            restore(time.strftime("%Y-%m-%d %H:%M:%S"))
+    finally:
+        site.ask(host, f"sudo rm {HOME}/filler {HOME}/open/data/large")
+    assert client.get("/kept/first").text == "from the image"
+
+
+def test_an_interrupted_restore_leaves_no_files(site: Site, client: httpx.Client) -> None:
+    script = f"""
+        {PROGRAM} restore {VOLUME} $(date +%s) &
+        timeout 100 sh -c "until pgrep --full '^restic .* restore '; do sleep 0.05; done"
+        kill $!
+        wait $! || ls {HOME}
+    """
+    left = site.ask(site.groups["app"][0], "sudo sh -e", script, SECONDS).split()
+    assert {"open", "incoming"} & set(left) == {"open"}
+    assert client.get("/kept/first").text == "from the image"
+
+
+def restic(site: Site, host: str, arguments: str) -> str:
+    """Return what restic prints for the volume's bucket."""
     settings = json.loads(site.ask(host, f"sudo cat {SETTINGS}"))
     script = f"""
         cd {HOME}/open
         export AWS_ACCESS_KEY_ID={settings["bucket"]}:freehold AWS_SECRET_ACCESS_KEY={shlex.quote(settings["key"])}
-        TZ=UTC restic --insecure-no-password --no-cache --repo s3:{settings["storage"]}/{settings["bucket"]} \\
-            backup --time "{made:%F %T}" --tag "copy=$(cat ../copy)" data
+        TZ=UTC restic --insecure-no-password --no-cache --repo s3:{settings["storage"]}/{settings["bucket"]} {arguments}
     """
-    site.ask(host, "sudo sh -e", script)
+    return site.ask(host, "sudo sh -e", script)
+
+
+def run_timer(site: Site, host: str, after: str) -> None:
+    """Run a command in the volume's folder, and then what the timer starts. The first start may join an earlier run."""
+    start = "systemctl start freehold-volumes"
+    site.ask(host, "sudo sh -e", f"cd {HOME}; {start}; {after}; {start}", SECONDS)
 
 
 def test_the_timer_backs_up_checks_and_deletes_old_backups(site: Site) -> None:
@@ -159,12 +192,12 @@ def test_the_timer_backs_up_checks_and_deletes_old_backups(site: Site) -> None:
     expired, earlier, last_of_its_day = (noon - timedelta(hours=hours) for hours in (20 * 24, 73, 72))
 
     def backups_after(command: str) -> set[float]:
-        site.ask(host, f"sudo sh -c 'cd {HOME}; {command}; systemctl start freehold-volumes'")
+        run_timer(site, host, command)
         return set(json.loads(site.ask(host, f"sudo {PROGRAM} show {VOLUME}"))["backups"])
 
     assert site.ask(host, "systemctl is-enabled freehold-volumes.timer") == "enabled\n"
     for made in (expired, earlier, last_of_its_day):
-        add_backup(site, host, made)
+        restic(site, host, f'backup --time "{made:%F %T}" --tag "copy=$(cat ../copy)" data')
     before = backups_after("touch -d -3days checked")
     alert = f'ALERTS{{alertname="BackupOld", part="volume-{VOLUME}"}}'
     watch.wait_for(lambda: [] if watch.query(site, alert) else [f"no {alert}"])
@@ -174,11 +207,48 @@ def test_the_timer_backs_up_checks_and_deletes_old_backups(site: Site) -> None:
     watch.wait_for(lambda: [alert] if watch.query(site, alert) else [])
 
 
+def test_failed_backups_do_not_pile_up(site: Site) -> None:
+    """Each has uploaded the files before it fails."""
+    host = site.groups["app"][0]
+    before = json.loads(site.ask(host, f"sudo {PROGRAM} show {VOLUME}"))["backups"]
+    site.ask(host, f"sudo systemd-run --unit=meddler sh -c 'while touch {HOME}/open/data; do sleep 0.1; done'")
+    try:
+        run_timer(site, host, "touch -d -25hours backed-up paused checked")
+    finally:
+        site.ask(host, "sudo systemctl stop meddler")
+    assert "another program changes" in site.ask(host, "sudo journalctl --unit=freehold-volumes --lines=5")
+    assert json.loads(restic(site, host, "snapshots --json --tag=draft")) == []
+    assert json.loads(site.ask(host, f"sudo {PROGRAM} show {VOLUME}"))["backups"] == before
+
+
+def test_lost_backups_are_replaced_at_once(site: Site) -> None:
+    host = site.groups["app"][0]
+    site.ask(host, f"sudo {PROGRAM} back-up")
+    restic(site, host, "forget " + " ".join(one["id"] for one in json.loads(restic(site, host, "snapshots --json"))))
+    run_timer(site, host, "rm -f paused")
+    assert len(json.loads(site.ask(host, f"sudo {PROGRAM} show {VOLUME}"))["backups"]) == 1
+
+
+def test_a_host_notices_newer_files_without_a_boot(site: Site, client: httpx.Client) -> None:
+    """Its folder has a lower number than the backups, as after a move while its network was down."""
+    host = site.groups["app"][0]
+    try:
+        run_timer(site, host, f"mv copy right; printf 000000-{host} >copy")
+        assert site.ask(host, f"systemctl is-active svc-{WEB}@1 || true") == "inactive\n"
+    finally:
+        script = f"mv {HOME}/right {HOME}/copy; {PROGRAM} open {VOLUME}; systemctl start svc-{WEB}@1 svc-{SCALED}@1"
+        site.ask(host, "sudo sh -e", script, SECONDS)
+    eventually(client, "/kept/first", "from the image")
+
+
 def test_a_drain_makes_a_backup_that_an_empty_host_starts_with(site: Site, client: httpx.Client) -> None:
     host = site.groups["app"][0]
     put(client, "note", "before the drain")
+    starts = f"sudo journalctl --unit=svc-{SCALED}@1 --output=cat | grep -c ^Starting"
+    before = site.ask(host, starts)
     freehold("drain", host, seconds=SECONDS)
     try:
+        assert site.ask(host, starts) == before
         site.ask(host, f"sudo mv {HOME} {HOME}.lost")
         converge()
     finally:

@@ -121,6 +121,11 @@ class Bucket:
         """Make a draft a backup."""
         self._restic("tag", f"--set={COPY}{copy}", *[f"--set={LAST}"] * is_last, draft, is_urgent=True)
 
+    def least_bytes(self, snapshot: Snapshot) -> int:
+        """Return the size of a backup's files. The holes of sparse files do not count, and equal files count once."""
+        printed = self._restic("stats", "--no-lock", "--json", "--mode=blobs-per-file", snapshot.id, is_urgent=True)
+        return int(json.loads(printed)["total_size"])
+
     def fetch(self, snapshot: Snapshot, folder: Path) -> None:
         """Put the folder of a backup into another folder."""
         self._restic("restore", "--no-lock", "--sparse", f"--target={folder}", snapshot.id, is_urgent=True)

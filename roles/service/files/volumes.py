@@ -28,10 +28,10 @@ from service_host import VOLUME_SETTINGS, VOLUMES, FailedError, open_volumes
 from volume_bucket import Bucket, Snapshot
 
 METRICS = Path("/var/lib/prometheus/node-exporter/volumes.prom")
-# Exists once this boot has compared the folders with the backups.
-COMPARED = Path("/run/freehold-volumes.compared")
 TIMER = "freehold-volumes.timer"
 MAX_PAUSE_SECONDS, DAY_SECONDS = 60, 86400
+# The databases may have the same disk. By default, RabbitMQ accepts no messages below half of this.
+SPARE_MB = 1024
 
 
 class ReplacedError(FailedError):
@@ -54,7 +54,7 @@ class Volume:
 
     def __init__(self, name: str) -> None:
         self.name, self.home = name, Path(VOLUMES, name)
-        self._opened, self._closed = self.home / "open", self.home / "closed"
+        self._opened, self._closed, self._incoming = self.home / "open", self.home / "closed", self.home / "incoming"
         if not (file := Path(VOLUME_SETTINGS, f"{name}.json")).exists():
             raise FailedError(f"This host does not have the volume {name} yet. Run `make converge` first.")
         self.settings: dict[str, Any] = json.loads(file.read_bytes())
@@ -80,25 +80,33 @@ class Volume:
 
     @contextmanager
     def locked(self) -> Iterator[None]:
-        """Wait until no other process of this host works on the volume."""
+        """Wait until no other process of this host works on the volume. At the end, delete an unused download."""
         # Containers can create files that run as root.
         Path(VOLUMES).mkdir(0o700, exist_ok=True)
         Path(VOLUMES).chmod(0o700)  # it exists already if a disk is mounted there
         self.home.mkdir(exist_ok=True)
         with (self.home / "lock").open("wb") as file:
             fcntl.flock(file, fcntl.LOCK_EX)
-            yield
+            try:
+                yield
+            finally:
+                self._delete_incoming()
+
+    def _delete_incoming(self) -> None:
+        if self._incoming.exists():
+            shutil.rmtree(self._incoming)
 
     def is_current(self, snapshots: list[Snapshot]) -> bool:
         """Return whether this host has a folder, and no other has replaced it."""
         return bool(self.copy) and all(one.copy <= self.copy for one in snapshots)
 
-    def check_current(self) -> None:
-        """Raise ReplacedError, and close the volume, if another folder has replaced this host's."""
+    def check_current(self) -> list[Snapshot]:
+        """Return the backups. Raise ReplacedError, and close the volume, if another folder has replaced this host's."""
         if not self.is_current(snapshots := self.bucket.snapshots()):
             self.close()
             host = snapshots[-1].host if snapshots else "no host"
             raise ReplacedError(f"{host} has the current files of the volume {self.name}. Run `make converge`.")
+        return snapshots
 
     def freeze(self, state: bool) -> None:
         """Pause the containers or let them go on. Unlike `systemctl freeze`, this lets a stop wait instead of fail."""
@@ -124,7 +132,9 @@ class Volume:
         """Stop the containers so that none can start, and return the units of the replicas."""
         if self.is_open:
             self._opened.rename(self._closed)
-        return self.stop()
+        replicas = self.stop()
+        _run("sync", str(self.home))  # or a power cut would open it again
+        return replicas
 
     def _steady_draft(self, seconds: float | None = None) -> str:
         """Upload the folder, and return the draft unless a file has changed meanwhile."""
@@ -155,12 +165,20 @@ class Volume:
         self.bucket.confirm(draft, self.copy, is_last=is_last)
         (self.home / "backed-up").touch()
 
+    def _check_room(self, snapshot: Snapshot) -> None:
+        needed, free = self.bucket.least_bytes(snapshot) // 2**20, shutil.disk_usage(self.home).free // 2**20
+        if needed + SPARE_MB > free:
+            raise FailedError(
+                f"The volume {self.name} needs {needed} MB, and {SPARE_MB} MB must stay free. {VOLUMES} on "
+                f"{self.settings['host']} has only {free} MB left. Make room there, and run the command again."
+            )
+
     def incoming(self, snapshot: Snapshot | None) -> Path:
         """Return a new folder with the files of a backup, or else with those that the image has there."""
-        if (folder := self.home / "incoming" / self.data.name).parent.exists():
-            shutil.rmtree(folder.parent)
-        folder.mkdir(parents=True)
+        self._delete_incoming()
+        (folder := self._incoming / self.data.name).mkdir(parents=True)
         if snapshot:
+            self._check_room(snapshot)
             self.bucket.fetch(snapshot, folder.parent)
             return folder
         folder.chmod(0o777)  # unless the image has the folder, with an owner and a mode
@@ -266,16 +284,28 @@ def close(name: str, moves: str = "") -> None:
     _publish()
 
 
-def _back_up_if_due(volume: Volume) -> None:
-    if not COMPARED.exists():  # it may have moved while this host was down
+def _tidy_if_due(volume: Volume) -> None:
+    if time.time() - _changed_at(volume.home / "checked") > DAY_SECONDS:
         volume.check_current()
+        volume.bucket.unlock()
+        volume.bucket.tidy(int(volume.settings["keep_days"]))
+        (volume.home / "checked").touch()
+
+
+def _back_up_if_due(volume: Volume) -> None:
+    # It may have moved while this host, or only its network, was down.
+    if not volume.check_current():
+        (volume.home / "backed-up").unlink(missing_ok=True)  # the bucket was emptied
     # If a pause was in vain, the next one waits just as long.
     age = time.time() - max(_changed_at(volume.home / name) for name in ("backed-up", "paused"))
     if age > int(volume.settings["minutes"]) * 60:
-        volume.back_up()
-        if time.time() - _changed_at(volume.home / "checked") > DAY_SECONDS:
-            volume.bucket.tidy(int(volume.settings["keep_days"]))
-            (volume.home / "checked").touch()
+        try:
+            volume.back_up()
+        except FailedError:
+            with suppress(FailedError):  # the backup's error says more
+                _tidy_if_due(volume)  # a failed backup has uploaded files too
+            raise
+        _tidy_if_due(volume)
 
 
 def back_up(how: str = "") -> None:
@@ -296,7 +326,6 @@ def back_up(how: str = "") -> None:
     _publish()
     if errors:
         raise FailedError("\n".join(errors))
-    COMPARED.touch()
 
 
 def restore(name: str, to: str) -> None:
