@@ -656,7 +656,7 @@ tests:
       - eval_time: 2m
         alertname: RabbitmqPartition
         exp_alerts: []
-  - name: "RabbitmqNoLeader: the last leader's figures stand still"
+  - name: "RabbitmqNoLeader: the last leader's metrics no longer change"
     interval: 15s
     input_series:
       - series: 'rabbitmq_detailed_raft_term_total{instance="data2", queue="intake-1", vhost="orders"}'

@@ -13,7 +13,7 @@ END_COPY = """sudo rabbitmqctl eval "ok = ra:stop_server(quorum_queues, {'orders
 ALERT = 'ALERTS{alertname="RabbitmqCopyMissing", queue="intake-1"}'
 LEADERLESS = 'ALERTS{alertname="RabbitmqNoLeader"}'
 EVAL = 'sudo rabbitmqctl eval "$(cat)"'
-# Of a new queue's copies, only one follower runs on. The pause lets the leader leave figures behind.
+# Of a new queue's copies, only one follower runs on. The pause lets the leader leave metrics behind.
 END_MOST_COPIES = """
 Type = [{<<"x-queue-type">>, longstr, <<"quorum">>}],
 {new, Queue} = rabbit_amqqueue:declare(rabbit_misc:r(<<"orders">>, queue, <<"unled">>), true, false, Type, none, <<>>),
