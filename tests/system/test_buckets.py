@@ -8,10 +8,12 @@ import shlex
 import time
 import uuid
 from collections.abc import Iterator
-from contextlib import closing
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, contextmanager
 from urllib.parse import quote
 
 import pytest
+from boto3.s3.transfer import TransferConfig
 from botocore.client import BaseClient
 from botocore.exceptions import ClientError
 
@@ -39,6 +41,30 @@ def lacking(site: Site, content: str) -> list[str]:
     """Return the hosts on whose disk no object has this content."""
     found = site.ask_all(site.groups["data"], OBJECTS.format(content))
     return [host for host, count in found.items() if count != "1\n"]
+
+
+def change(s3: BaseClient, folder: str, sizes: dict[str, int], size: int) -> None:
+    """Delete and replace every third object, and add some, also in folders. Note their sizes."""
+    known = sorted(sizes)
+    for key in known[::3]:
+        s3.delete_object(Bucket=PUBLIC, Key=key)
+        del sizes[key]
+    for key in [*known[1::3], *(f"{folder}{name}{size}" for name in ("a", "a/", "b %41+&", "c", "é", "é/", "日本"))]:
+        s3.put_object(Bucket=PUBLIC, Key=key, Body=bytes(size))
+        sizes[key] = size
+
+
+def check_lists(site: Site, s3: BaseClient, folder: str, sizes: dict[str, int]) -> None:
+    """List in one page, in small pages and by folders. The edge sends each request to the next host."""
+    lister = s3.get_paginator("list_objects_v2")
+    for most in [*[1000] * len(site.groups["data"]), 2]:
+        pages = lister.paginate(Bucket=PUBLIC, Prefix=folder, MaxKeys=most)
+        assert [(one["Key"], one["Size"]) for page in pages for one in page.get("Contents", [])] == sorted(
+            sizes.items()
+        )
+    pages = lister.paginate(Bucket=PUBLIC, Prefix=folder, MaxKeys=1, Delimiter="/")
+    top = {folder + "".join(key.removeprefix(folder).partition("/")[:2]) for key in sizes}
+    assert list(pages.search("[Contents[].Key, CommonPrefixes[].Prefix][] | [?@]")) == sorted(top)
 
 
 @pytest.mark.parametrize("name", ["plain.txt", "Größe 1+1 %41?.txt"])
@@ -149,6 +175,71 @@ def test_the_aws_command_copies_and_signs(site: Site, folder: str) -> None:
     assert site.ask(site.groups["data"][0], script, seconds=600).endswith("\nsmall\n")
 
 
+@contextmanager
+def without_room(site: Site, host: str) -> Iterator[None]:
+    """Leave a host less than `swift_reserved_mb`."""
+    free = int(site.ask(host, "sudo df --output=avail --block-size=1M /var/lib/swift").split()[1])
+    site.ask(host, f"sudo fallocate --length {free - 1900}M /var/lib/swift/filler")
+    try:
+        yield
+    finally:
+        site.ask(host, "sudo rm /var/lib/swift/filler")
+
+
+@pytest.mark.slow("a minute", "buckets")
+def test_lists_are_current_while_a_host_has_no_room(site: Site, s3: BaseClient, folder: str) -> None:
+    sizes: dict[str, int] = {}
+    change(s3, folder, sizes, 1)
+    with without_room(site, site.groups["data"][0]):
+        for size in (2, 3, 4):
+            change(s3, folder, sizes, size)
+            check_lists(site, s3, folder, sizes)
+
+
+@pytest.mark.slow("a minute", "buckets")
+def test_a_host_that_has_missed_a_multipart_upload_deletes_its_parts(site: Site, s3: BaseClient, folder: str) -> None:
+    """Nobody could find them later, and they would count against the quota."""
+    keys = [folder + str(number) for number in range(6)]
+    for key in keys:
+        s3.put_object(Bucket=PUBLIC, Key=key, Body=b"plain")
+    with without_room(site, site.groups["data"][0]):
+        for key in keys:
+            s3.upload_fileobj(io.BytesIO(f"part-{folder}".encode()), PUBLIC, key, Config=TransferConfig(1))
+        assert int(site.ask(site.groups["data"][1], OBJECTS.format(f"part-{folder}"))) == len(keys)
+        time.sleep(3)  # Swift avoids a full host for 2 s
+        for key in keys:
+            s3.delete_objects(Bucket=PUBLIC, Delete={"Objects": [{"Key": key}]})
+    assert set(site.ask_all(site.groups["data"], OBJECTS.format(f"part-{folder}")).values()) == {"0\n"}
+
+
+@pytest.mark.slow("a minute", "buckets")
+def test_each_of_many_writers_finds_its_change_in_the_next_list(s3: BaseClient, folder: str) -> None:
+    def counts(key: str) -> tuple[int, int]:
+        s3.put_object(Bucket=PUBLIC, Key=key, Body=b"x")
+        stored = s3.list_objects_v2(Bucket=PUBLIC, Prefix=key)["KeyCount"]
+        s3.delete_object(Bucket=PUBLIC, Key=key)
+        return stored, s3.list_objects_v2(Bucket=PUBLIC, Prefix=key)["KeyCount"]
+
+    with ThreadPoolExecutor(10) as pool:
+        assert set(pool.map(counts, (f"{folder}{number:03}" for number in range(150)))) == {(1, 0)}
+
+
+@pytest.mark.slow("two minutes", "buckets")
+def test_lists_are_current_after_each_host_has_missed_other_changes(site: Site, folder: str) -> None:
+    """A new bucket restarts the hosts like this."""
+    sizes: dict[str, int] = {}
+    with closing(buckets.client(buckets.access(PUBLIC), attempts=6)) as s3:
+        for size, host in enumerate(site.groups["data"], 1):
+            site.ask(host, "sudo systemctl stop swift")
+            try:
+                check_lists(site, s3, folder, sizes)
+                change(s3, folder, sizes, size)
+            finally:
+                site.ask(host, "sudo systemctl start swift")
+        check_lists(site, s3, folder, sizes)
+    time.sleep(60)  # until the gateways use all hosts again
+
+
 @pytest.mark.slow("four minutes", "buckets")
 def test_buckets_work_while_a_host_has_no_power_and_the_host_catches_up(
     site: Site, s3: BaseClient, folder: str
@@ -169,6 +260,11 @@ def test_buckets_work_while_a_host_has_no_power_and_the_host_catches_up(
         s3.delete_object(Bucket=PUBLIC, Key=f"{folder}deleted")
         for _ in site.groups["data"]:
             assert buckets.contents(s3, folder) == wanted
+        # After ten errors in a row, Swift leaves the dead host out.
+        sizes: dict[str, int] = {}
+        for size in range(1, 6):
+            change(s3, f"many-{folder}", sizes, size)
+        check_lists(site, s3, f"many-{folder}", sizes)
     finally:
         site.lab.power_on(host, wait=False)
     returned = time.monotonic()

@@ -146,10 +146,11 @@ def test_a_restore_brings_back_one_moment_and_can_be_undone(site: Site, client: 
 def test_a_restore_without_room_is_refused(site: Site, client: httpx.Client) -> None:
     """On a server, the databases have the same disk."""
     host = site.groups["app"][0]
-    site.ask(host, f"sudo sh -c 'head -c 50M /dev/urandom >{HOME}/open/data/large' && sudo {PROGRAM} back-up")
+    site.ask(host, f"sudo sh -c 'head -c 50M /dev/urandom >{HOME}/open/data/large'")
     free = int(site.ask(host, f"sudo df --output=avail --block-size=1M {HOME}").split()[1])
     site.ask(host, f"sudo fallocate --length {free - 1030}M {HOME}/filler")
     try:
+        site.ask(host, f"sudo {PROGRAM} back-up")  # only the other hosts have room for it
         with pytest.raises(AssertionError, match=r"needs\s+5\d\s+MB"):
             restore(time.strftime("%Y-%m-%d %H:%M:%S"))
     finally:

@@ -131,6 +131,7 @@ def main() -> str:
     if not COPIED.exists():
         COPIED.touch()
     write_rings(node)
+    sys.path.append(str(Path(__file__).parent))  # the servers load swift_lists from there
     prepare_forks()
     programs = [
         ["memcached", f"--listen={node['address']}", f"--port={node['cache_port']}", "--memory-limit=8", "--threads=1"],
