@@ -13,7 +13,7 @@ import httpx
 import pytest
 
 from tests.edge import router as routers
-from tests.edge.conftest import ANNOUNCED, ZONE
+from tests.edge.conftest import ANNOUNCED, ROUTER, ZONE
 from tests.edge.router import Router
 from tests.support import faults, health, watch
 from tests.support.commands import freehold
@@ -116,6 +116,27 @@ def test_a_server_answers_alone(site: Site, survivor: str) -> None:
     with faults.stopped(site, others, "edge-dns"), faults.stopped(site, others, "haproxy"):
         until_answered(site, survivor, {survivor})
     health.wait_until_whole(site)
+
+
+@pytest.mark.parametrize("role", ["edge_dns", "edge_bgp"])
+def test_a_start_that_fails_stops_only_one_host(site: Site, role: str) -> None:
+    hosts, unit = site.groups["edge"], role.replace("_", "-")
+    faults.insist(site, hosts, f"echo | sudo tee --append /etc/systemd/system/{unit}.service")
+    with faults.failing_starts(site, hosts, unit):
+        with pytest.raises(AssertionError, match=f"Job for {unit}"):
+            watch.configure(role, "edge")
+        assert faults.not_running(site, hosts, unit) == hosts[:1]
+
+
+def test_a_wrong_password_ends_only_one_host_s_session(site: Site, router: Router, survivor: str) -> None:
+    assert chosen(site, router, survivor)
+    wrong = {"address": f"{site.lab.prefix}.{ROUTER}", "as": 65000, "password": "mistyped"}
+    try:
+        with pytest.raises(AssertionError, match=f"{site.groups['edge'][0]} has lost its BGP sessions"):
+            watch.configure("edge_bgp", "edge", edge_bgp_peers=[wrong])
+        assert router.chosen() in site.groups["edge"][1:]
+    finally:
+        watch.configure("edge_bgp", "edge")
 
 
 def test_no_request_fails_in_a_drain(site: Site, router: Router, survivor: str) -> None:

@@ -254,3 +254,21 @@ def _ending(site: Site, pem: str, within: datetime.timedelta) -> str:
     for extension in old.extensions:
         new = new.add_extension(extension.value, critical=extension.critical)
     return new.sign(key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM).decode()
+
+
+@contextmanager
+def failing_starts(site: Site, hosts: list[str], unit: str) -> Iterator[None]:
+    """Let a unit run on, but not start again, as after a wrong setting."""
+    folder = f"/run/systemd/system/{unit}.service.d"
+    write = f"mkdir -p {folder}; (echo [Service]; echo ExecStartPre=false) >{folder}/fails.conf"
+    insist(site, hosts, f"sudo sh -ec '{write}; systemctl daemon-reload'")
+    try:
+        yield
+    finally:
+        insist(site, hosts, f"sudo sh -ec 'rm {folder}/fails.conf; systemctl daemon-reload; systemctl start {unit}'")
+
+
+def not_running(site: Site, hosts: list[str], unit: str) -> list[str]:
+    """Return the hosts on which a unit does not run."""
+    states = site.ask_all(hosts, f"systemctl is-active {unit} || true")
+    return [host for host in hosts if states[host] != "active\n"]

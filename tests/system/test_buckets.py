@@ -17,7 +17,7 @@ from boto3.s3.transfer import TransferConfig
 from botocore.client import BaseClient
 from botocore.exceptions import ClientError
 
-from tests.support import buckets, health, watch
+from tests.support import buckets, faults, health, watch
 from tests.support.buckets import PUBLIC
 from tests.support.site import HostError, Site
 
@@ -238,6 +238,21 @@ def test_lists_are_current_after_each_host_has_missed_other_changes(site: Site, 
                 site.ask(host, "sudo systemctl start swift")
         check_lists(site, s3, folder, sizes)
     time.sleep(60)  # until the gateways use all hosts again
+
+
+@pytest.mark.slow("two minutes", "buckets")
+def test_a_start_that_fails_stops_only_one_host(site: Site) -> None:
+    """The role skips localhost, as it skips a read replica."""
+    hosts = site.groups["data"]
+    try:
+        with faults.failing_starts(site, hosts, "swift"):
+            for reserved in (2000, 2001):
+                with pytest.raises(AssertionError, match="Unable to restart"):
+                    watch.configure("swift", "postgres,localhost", swift_reserved_mb=reserved)
+                assert faults.not_running(site, hosts, "swift") == hosts[:1]
+    finally:
+        watch.configure("swift", "postgres")
+        time.sleep(60)  # until the gateways use all hosts again
 
 
 @pytest.mark.slow("four minutes", "buckets")

@@ -21,6 +21,11 @@ __swift_node:
   ports: "{{ __swift_ports }}"
   cache_port: "{{ __swift_cache_port }}"
 
+__swift_playing: "{{ topology_storage_hosts | select('in', ansible_play_hosts_all) }}"
+# The state of the unit on each host before this run has started it; empty if the run has failed there.
+__swift_states: >-
+  {{ __swift_playing | map('extract', hostvars) | map(attribute='__swift_started.status.ActiveState', default='') }}
+
 __swift_buckets: "{{ topology_all_buckets + [{'name': 'backups'}] }}"
 __swift_admin_key: "{{ ('admin:' ~ swift_secret) | hash('sha256') }}"
 # While secrets are rotated: the other key that each bucket accepts.
