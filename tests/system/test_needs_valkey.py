@@ -254,6 +254,17 @@ def test_a_full_valkey_is_restored_and_the_restore_can_be_undone(site: Site, job
     works(jobs)
 
 
+def test_a_snapshot_without_room_is_refused(site: Site) -> None:
+    """On a server, the databases have the same disk."""
+    script = f"""
+        mount -t tmpfs -o size=700M small /var/tmp
+        freehold-backup back-up
+        freehold-backup restore-valkey --name={WEB} --to=$(date +%s) 2>&1
+    """
+    printed = site.ask(site.primary(), "sudo unshare --mount sh -e || true", script, LONG_SECONDS)
+    assert printed.count("in /var/tmp, but only 700 MB are free") == 2
+
+
 def test_a_drain_moves_the_primary_and_loses_no_write(site: Site, jobs: httpx.Client) -> None:
     host = primary(site)
     with asked(site, "POST", "/jobs/keys/drain{}", "") as writes:

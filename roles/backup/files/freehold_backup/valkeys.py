@@ -13,6 +13,7 @@ from typing import Any
 
 from . import files
 from .host import OFFSITE, STATE, BackupError, locked, names, rclone, run, settings
+from .instance import LEAST_BYTES
 
 # Hosts have this package only if a service has a Valkey.
 with suppress(ImportError):
@@ -49,9 +50,17 @@ def surplus(versions: list[str], since: str) -> list[str]:
     return [version for version in versions if version < since and version not in last_of_day.values()]
 
 
+def _scratch(size: int) -> TemporaryDirectory[str]:
+    """Return a folder with room for a snapshot. The databases may have the same disk."""
+    needed, free = size + LEAST_BYTES, shutil.disk_usage(SCRATCH).free
+    if free < needed:
+        raise BackupError(f"A snapshot needs {needed >> 20} MB in {SCRATCH}, but only {free >> 20} MB are free.")
+    return TemporaryDirectory(dir=SCRATCH)
+
+
 def _save(name: str, place: str) -> None:
     (address, port), login = _primary(name), settings()["valkey"]
-    with TemporaryDirectory(dir=SCRATCH) as folder:
+    with _scratch(settings()["valkey"]["memory_mb"][name] << 20) as folder:
         file = Path(folder, "dump.rdb")
         client = ["valkey-cli", "-h", address, "-p", port, "--tls", "--cacert", login["ca"], "--user", "admin"]
         run("timeout", "1h", *client, "--rdb", file, env={"REDISCLI_AUTH": login["password"]})
@@ -77,7 +86,7 @@ def back_up(place: str) -> None:
 @contextmanager
 def _served(snapshot: str) -> Iterator[str]:
     """Start a server with a snapshot, and yield its socket."""
-    with TemporaryDirectory(dir=SCRATCH) as folder:
+    with _scratch(int(rclone("lsf", "--format=s", snapshot) or 0)) as folder:
         rclone("copyto", snapshot, f"{folder}/dump.rdb")
         shutil.chown(folder, "valkey")
         socket = f"{folder}/socket"
