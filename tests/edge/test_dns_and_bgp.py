@@ -12,6 +12,7 @@ from contextlib import contextmanager
 import httpx
 import pytest
 
+from freehold import playbooks
 from tests.edge import router as routers
 from tests.edge.conftest import ANNOUNCED, ROUTER, ZONE
 from tests.edge.router import Router
@@ -118,6 +119,14 @@ def test_a_server_answers_alone(site: Site, survivor: str) -> None:
     health.wait_until_whole(site)
 
 
+@pytest.fixture
+def whole_output(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Let the command `ansible` print what a shell has said in a loop, as playbooks do."""
+    monkeypatch.setenv("ANSIBLE_LOAD_CALLBACK_PLUGINS", "1")
+    monkeypatch.setitem(playbooks.PLAIN_OUTPUT, "ANSIBLE_STDOUT_CALLBACK", "ansible.builtin.default")
+
+
+@pytest.mark.usefixtures("whole_output")
 @pytest.mark.parametrize("role", ["edge_dns", "edge_bgp"])
 def test_a_start_that_fails_stops_only_one_host(site: Site, role: str) -> None:
     hosts, unit = site.groups["edge"], role.replace("_", "-")
@@ -128,6 +137,7 @@ def test_a_start_that_fails_stops_only_one_host(site: Site, role: str) -> None:
         assert faults.not_running(site, hosts, unit) == hosts[:1]
 
 
+@pytest.mark.usefixtures("whole_output")
 def test_a_wrong_password_ends_only_one_host_s_session(site: Site, router: Router, survivor: str) -> None:
     assert chosen(site, router, survivor)
     wrong = {"address": f"{site.lab.prefix}.{ROUTER}", "as": 65000, "password": "mistyped"}
