@@ -21,7 +21,7 @@ from freehold.progress import CommandError, Phase
 TASK = re.compile(r"^(?:TASK|RUNNING HANDLER) \[(.*)\] \**$")
 # The heading above comes only with a task's first result. This line comes at its start, also if it is then skipped.
 STARTED = re.compile(r"^ \[started (?:TASK|HANDLER): (.*) on \S+\]$")
-FAILURE = re.compile(r"^(?:fatal|failed): \[([^]]+?)(?: -> [^]]+)?\].*=> ?(.*)$")
+FAILURE = re.compile(r"^(?:fatal|failed): \[([^]]+?)(?: -> ([^](]+)[^]]*)?\].*=> ?(.*)$")
 RECAP = re.compile(r"^(\S+) +: ok=(\d+) +changed=(\d+) +unreachable=(\d+) +failed=(\d+) +skipped=(\d+)")
 # Lines about other playbooks and operators.
 NOTICES = ("Waiting for ", "Updated from the hosts", "Not locked ")
@@ -81,7 +81,8 @@ class _Output:
             self.tasks, self._task = self.tasks + 1, task[1]
             self.phase.step(task[1])
         elif failure := FAILURE.match(line):
-            self._host, self._block = failure[1], [failure[2]]
+            host, delegate, text = failure.groups()
+            self._host, self._block = host if delegate in (None, "localhost") else delegate, [text]
         elif recap := RECAP.match(line):
             self.hosts[recap[1]] = HostRecap(*(int(number) for number in recap.groups()[1:]))
         elif self._host:

@@ -53,3 +53,10 @@ def test_a_failure_names_its_own_task_and_the_log_has_no_skipped_ones(tmp_path: 
     with pytest.raises(CommandError, match=r"^here: Break\nno space\n\nfailed"):
         play(tmp_path, Phase("site"), tasks=tasks)
     assert "Be skipped" not in (tmp_path / "log").read_text(encoding="utf-8")
+
+
+def test_a_failure_names_the_host_that_a_task_was_delegated_to(tmp_path: Path) -> None:
+    """One host restarts the services of all, one after the other."""
+    task = {"name": "Break", "fail": {"msg": "no space"}, "delegate_to": "{{ item }}", "loop": ["there", "localhost"]}
+    with pytest.raises(CommandError, match=r"^there, here: Break\nno space\n"):
+        play(tmp_path, Phase("site"), tasks=[task])
