@@ -262,7 +262,7 @@ def test_a_snapshot_without_room_is_refused(site: Site) -> None:
         freehold-backup restore-valkey --name={WEB} --to=$(date +%s) 2>&1
     """
     printed = site.ask(site.primary(), "sudo unshare --mount sh -e || true", script, LONG_SECONDS)
-    assert printed.count("in /var/tmp, but only 700 MB are free") == 2
+    assert printed.count("in /var/tmp, but only 700 MB are free") == 3  # two backups and the restore
 
 
 def test_a_drain_moves_the_primary_and_loses_no_write(site: Site, jobs: httpx.Client) -> None:
