@@ -16,7 +16,7 @@ from tests.support.site import ROOT, Site, grafana_given
 MOST_TIMES = 2
 # Of the host with the most roles: one that has all of them, or an ops host. Grafana, where its program is given, has
 # some more.
-MOST_TASKS = {"three": 212, "nine": 125}
+MOST_TASKS = {"three": 211, "nine": 125}
 GRAFANA_TASKS = 6
 
 

@@ -15,6 +15,7 @@ from contextlib import closing, suppress
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.freehold.platform.plugins.module_utils.enabling import enable
 
 DOCUMENTATION = r"""
 module: etcd_member
@@ -176,7 +177,7 @@ class Member:
 
     def _start(self) -> None:
         if "enabled" in self.did:
-            self._must("enable")
+            enable(self._module, "etcd.service")
         join_file = self._params["join_file"]
         if not self.has_data:
             cluster = self._members if self._params["may_found"] else self._take_place()

@@ -20,6 +20,7 @@ from contextlib import closing, contextmanager
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.freehold.platform.plugins.module_utils.enabling import enable
 from ansible_collections.freehold.platform.plugins.module_utils.served_certificates import served
 
 DOCUMENTATION = r"""
@@ -239,7 +240,9 @@ class Member:
         """Make this host a running member, and update the cluster."""
         has_data = os.path.exists(os.path.join(self._connection["data_dir"], "PG_VERSION"))
         if self._systemctl("is-enabled", "--quiet") != 0:
-            self._do("enabled", "enable")
+            self.did.append("enabled")
+            if not self._module.check_mode:
+                enable(self._module, "patroni.service")
         if not self.is_running:
             self._do("started", "start")
         elif self._params["reload"]:

@@ -11,6 +11,7 @@ from collections.abc import Callable
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.freehold.platform.plugins.module_utils.enabling import enable
 from ansible_collections.freehold.platform.plugins.module_utils.rabbitmq_commands import HOME, run
 from ansible_collections.freehold.platform.plugins.module_utils.rabbitmq_spread import Api, ApiError, Queue
 
@@ -161,7 +162,7 @@ class Node:
         if self._systemctl("is-enabled", UNIT) != "enabled":
             self.actions.append("enabled")
             if not self._module.check_mode:
-                self._module.run_command(["systemctl", "enable", UNIT], check_rc=True)
+                enable(self._module, UNIT)
         if not self.running:
             if not self.data:
                 self._make_way()

@@ -1,10 +1,8 @@
 ---
 # With --check, a new host has no service to start yet.
 - name: Start and enable Alertmanager
-  ansible.builtin.systemd_service:
-    name: prometheus-alertmanager
-    enabled: true
-    state: started
+  freehold.platform.units:
+    names: [prometheus-alertmanager]
   when: not (ansible_check_mode and __alertmanager_installed is changed)
 
 - name: Run the notified handlers

@@ -1,10 +1,8 @@
 ---
 # With --check, a new host has no unit to start yet.
 - name: Start and enable the autoscaler
-  ansible.builtin.systemd_service:
-    name: freehold-autoscaler
-    enabled: true
-    state: started
+  freehold.platform.units:
+    names: [freehold-autoscaler]
   register: __autoscaler_started
   when: not (ansible_check_mode and __autoscaler_written is changed)
 

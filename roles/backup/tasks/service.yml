@@ -12,7 +12,5 @@
       changed_when: __backup_created.stdout == 'true'
 
     - name: Start and enable the timers for backups and restore tests
-      ansible.builtin.systemd_service:
-        name: freehold-backup.timer
-        enabled: true
-        state: started
+      freehold.platform.units:
+        names: [freehold-backup.timer]

@@ -2,13 +2,9 @@
 # Each unit reads its own file. One task restarts all of them, because each task takes a third of a second per host.
 # chrony starts only on hosts that may set the clock: its own unit has that condition.
 - name: Restart services whose configuration changed
-  ansible.builtin.systemd_service:
-    name: "{{ item.unit }}"
-    state: "{{ item.state }}"
-    enabled: true
-  loop: "{{ __base_units | selectattr('file', 'in', __base_written.changed_files) }}"
-  loop_control:
-    label: "{{ item.unit }}"
+  freehold.platform.units:
+    names: "{{ __base_units | selectattr('file', 'in', __base_written.changed_files) | map(attribute='unit') }}"
+    state: restarted
 
 # After a restart, a mistake in any of its files would lock everybody out.
 - name: Lower the priority of the running SSH server

@@ -179,7 +179,7 @@ __base_reserved_ports: >-
      | freehold.platform.reserved_ports(*__base_outgoing_ports) }}
 
 __base_units:
-  - {file: /etc/systemd/journald.conf.d/10-freehold.conf, unit: systemd-journald, state: restarted}
-  - {file: /etc/sysctl.d/60-freehold.conf, unit: systemd-sysctl, state: restarted}
-  - {file: /etc/sysctl.d/00-freehold-ports.conf, unit: systemd-sysctl, state: restarted}
-  - {file: /etc/chrony/conf.d/freehold.conf, unit: chrony, state: restarted}
+  - {file: /etc/systemd/journald.conf.d/10-freehold.conf, unit: systemd-journald}
+  - {file: /etc/sysctl.d/60-freehold.conf, unit: systemd-sysctl}
+  - {file: /etc/sysctl.d/00-freehold-ports.conf, unit: systemd-sysctl}
+  - {file: /etc/chrony/conf.d/freehold.conf, unit: chrony}

@@ -20,7 +20,5 @@
   when: hostvars[item]['__edge_bgp_written'] is changed  # noqa: no-handler
 
 - name: Start and enable BIRD
-  ansible.builtin.systemd_service:
-    name: edge-bgp
-    enabled: true
-    state: started
+  freehold.platform.units:
+    names: [edge-bgp]

@@ -1,11 +1,8 @@
 ---
 # With --check, a new host has no service to start yet.
 - name: Start and enable HAProxy, and the timer that renews a public certificate
-  ansible.builtin.systemd_service:
-    name: "{{ item }}"
-    enabled: true
-    state: started
-  loop: "{{ ['haproxy'] + (['public-certificate.timer'] if __haproxy_has_timer else []) }}"
+  freehold.platform.units:
+    names: "{{ ['haproxy'] + (['public-certificate.timer'] if __haproxy_has_timer else []) }}"
   vars:
     __haproxy_has_timer: "{{ haproxy_acme | bool and not (ansible_check_mode and __haproxy_written is changed) }}"
   register: __haproxy_started

@@ -7,10 +7,8 @@
 
 # With --check, a new host has no unit to start yet.
 - name: Start and enable the host proxy
-  ansible.builtin.systemd_service:
-    name: host-proxy
-    enabled: true
-    state: started
+  freehold.platform.units:
+    names: [host-proxy]
   when: not (ansible_check_mode and __host_proxy_written is changed)
 
 - name: Run the notified handlers

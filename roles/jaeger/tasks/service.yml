@@ -1,11 +1,8 @@
 ---
 # With --check, a new host has no unit to start yet.
 - name: Start and enable Jaeger and the timer that limits its size
-  ansible.builtin.systemd_service:
-    name: "{{ item }}"
-    enabled: true
-    state: started
-  loop: [jaeger.service, jaeger-bound.timer]
+  freehold.platform.units:
+    names: [jaeger.service, jaeger-bound.timer]
   register: __jaeger_started
   when: not (ansible_check_mode and __jaeger_written is changed)
 

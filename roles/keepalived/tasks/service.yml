@@ -1,21 +1,19 @@
 ---
-# With --check, a new host has no service to start yet.
-- name: Start and enable keepalived and the health check of HAProxy, if there is a virtual IP
+# With --check, a new host has no service yet.
+- name: Stop keepalived and the health check of HAProxy, if there is no virtual IP
   ansible.builtin.systemd_service:
     name: "{{ item }}"
-    enabled: "{{ topology_vip | length > 0 }}"
-    state: "{{ 'started' if topology_vip else 'stopped' }}"
-  loop: [haproxy-answers, keepalived]
-  when: not (ansible_check_mode and __keepalived_written is changed)
+    enabled: false
+    state: stopped
+  loop: "{{ __keepalived_units }}"
+  when: not topology_vip and not (ansible_check_mode and __keepalived_written is changed)
 
 # elastic-ip starts only if AWS allows this host to move the Elastic IP.
-- name: Start and enable the service that moves the provider's address
-  ansible.builtin.systemd_service:
-    name: "{{ item }}"
-    enabled: true
-    state: started
-  loop: >-
-    {{ (['claim-address'] if keepalived_claim else []) + (['elastic-ip'] if __keepalived_moves_elastic_ip else []) }}
+- name: Start and enable the services that move the virtual IP or the provider's address
+  freehold.platform.units:
+    names: >-
+      {{ (__keepalived_units if topology_vip else []) + (['claim-address'] if keepalived_claim else [])
+         + (['elastic-ip'] if __keepalived_moves_elastic_ip else []) }}
   when: not (ansible_check_mode and __keepalived_written is changed)
 
 - name: Run the notified handlers

@@ -1,4 +1,5 @@
 ---
+__keepalived_units: [haproxy-answers, keepalived]
 __keepalived_moves_elastic_ip: "{{ keepalived_second_address | length > 0 and topology_vip | length > 0 }}"
 __keepalived_packages: "{{ ['keepalived'] + (['python3-boto3'] if __keepalived_moves_elastic_ip else []) }}"
 __keepalived_check: /usr/local/lib/freehold/haproxy-answers

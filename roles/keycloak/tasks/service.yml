@@ -1,11 +1,8 @@
 ---
 # The first start takes a minute, mostly to create the tables. realm.yml waits for it, so the plays in between need not.
 - name: Start and enable Keycloak
-  ansible.builtin.systemd_service:
-    name: keycloak
-    enabled: true
-    state: started
-    daemon_reload: "{{ __keycloak_written is changed }}"
+  freehold.platform.units:
+    names: [keycloak]
   register: __keycloak_started
   when: not (ansible_check_mode and __keycloak_written is changed)
 

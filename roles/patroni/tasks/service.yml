@@ -2,11 +2,8 @@
 # The timer comes first: a standby that lacks WAL needs it to become a member. With --check, a new host has no units to
 # start.
 - name: Start and enable the PostgreSQL exporter and the timer that repairs standbys
-  ansible.builtin.systemd_service:
-    name: "{{ item }}"
-    enabled: true
-    state: started
-  loop: [prometheus-postgres-exporter.service, patroni-rejoin.timer]
+  freehold.platform.units:
+    names: [prometheus-postgres-exporter.service, patroni-rejoin.timer]
   when: not (ansible_check_mode and (__patroni_installed is changed or __patroni_files is changed))
 
 # The module starts or reloads Patroni, creates or joins the cluster, and updates the cluster's settings, users and

@@ -1,9 +1,7 @@
 ---
 - name: Start and enable the registry
-  ansible.builtin.systemd_service:
-    name: docker-registry
-    enabled: true
-    state: started
+  freehold.platform.units:
+    names: [docker-registry]
 
 - name: Run the notified handlers
   ansible.builtin.meta: flush_handlers

@@ -17,9 +17,7 @@
 
 # With --check, a new host has no unit to start yet.
 - name: Start and enable freehold-replicas, which keeps the recorded number of replicas
-  ansible.builtin.systemd_service:
-    name: freehold-replicas
-    enabled: true
-    state: started
+  freehold.platform.units:
+    names: [freehold-replicas]
   register: __service_kept
   when: not (ansible_check_mode and __service_written is changed)

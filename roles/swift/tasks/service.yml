@@ -1,10 +1,8 @@
 ---
 # With --check, a new host has no unit to start yet.
 - name: Start and enable Swift with its gateway
-  ansible.builtin.systemd_service:
-    name: swift
-    enabled: true
-    state: started
+  freehold.platform.units:
+    names: [swift]
   register: __swift_started
   when: not (ansible_check_mode and __swift_written is changed)
 

@@ -24,7 +24,7 @@ __swift_node:
 __swift_playing: "{{ topology_storage_hosts | select('in', ansible_play_hosts_all) }}"
 # The state of the unit on each host before this run has started it; empty if the run has failed there.
 __swift_states: >-
-  {{ __swift_playing | map('extract', hostvars) | map(attribute='__swift_started.status.ActiveState', default='') }}
+  {{ __swift_playing | map('extract', hostvars) | map(attribute='__swift_started.before.swift', default='') }}
 
 __swift_buckets: "{{ topology_all_buckets + [{'name': 'backups'}] }}"
 __swift_admin_key: "{{ ('admin:' ~ swift_secret) | hash('sha256') }}"

@@ -1,10 +1,8 @@
 ---
 # With --check, a new host has no unit to start yet.
 - name: Start and enable syslog-ng and the timer of its metrics
-  ansible.builtin.systemd_service:
-    name: syslog-ng
-    enabled: true
-    state: started
+  freehold.platform.units:
+    names: [syslog-ng]
   register: __syslog_ng_started
   when: not (ansible_check_mode and __syslog_ng_written is changed)
 

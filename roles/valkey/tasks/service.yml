@@ -1,10 +1,8 @@
 ---
 # The target keeps the four instances running, and the timer that distributes the primaries over the hosts.
 - name: Start and enable the Valkey instances
-  ansible.builtin.systemd_service:
-    name: "{{ __valkey_target }}"
-    enabled: true
-    state: started
+  freehold.platform.units:
+    names: ["{{ __valkey_target }}"]
   register: __valkey_started
   when: not (ansible_check_mode and __valkey_written is changed)
 
@@ -31,10 +29,8 @@
 
 # With --check, a new host has no service to start yet.
 - name: Start and enable the Valkey exporter
-  ansible.builtin.systemd_service:
-    name: prometheus-redis-exporter
-    enabled: true
-    state: started
+  freehold.platform.units:
+    names: [prometheus-redis-exporter]
   when: not (ansible_check_mode and __valkey_installed is changed)
 
 - name: Run the notified handlers

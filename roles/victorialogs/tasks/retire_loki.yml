@@ -17,8 +17,6 @@
 
 # With --check, a new host has no unit to start yet.
 - name: Start the timer that removes Loki
-  ansible.builtin.systemd_service:
-    name: loki-removal.timer
-    enabled: true
-    state: started
+  freehold.platform.units:
+    names: [loki-removal.timer]
   when: not (ansible_check_mode and __victorialogs_retirement_written is changed)

@@ -1,11 +1,8 @@
 ---
 # With --check, a new host has no unit to start yet.
 - name: Start and enable VictoriaLogs and the timer that limits its size
-  ansible.builtin.systemd_service:
-    name: "{{ item }}"
-    enabled: true
-    state: started
-  loop: [victorialogs.service, victorialogs-bound.timer]
+  freehold.platform.units:
+    names: [victorialogs.service, victorialogs-bound.timer]
   register: __victorialogs_started
   when: not (ansible_check_mode and __victorialogs_written is changed)
 
