@@ -6,7 +6,6 @@ All run in one container, which is based on the hosts' Debian and listens on thi
 from __future__ import annotations
 
 import os
-import socket
 import tempfile
 import time
 from collections import defaultdict
@@ -22,6 +21,7 @@ from freehold.lab.podman import podman
 from tests.load import mix
 from tests.load.customers import Signer
 from tests.load.vegeta import Server
+from tests.support import ports
 from tests.support.site import PATIENCE_SECONDS, ROOT
 
 FOLDER = Path(__file__).resolve().parent / "peer"
@@ -69,8 +69,7 @@ def cpu_seconds(process: int) -> float:
 def running(lab: Lab, signer: Signer) -> Iterator[References]:
     """Run the references until the block ends. The peer accepts the signer's tokens."""
     image = images.derive("peer", images.install_script("curl", "nginx", "openssl", "postgresql-17", "python3"))
-    with socket.create_server(("127.0.0.1", 0)) as one, socket.create_server(("127.0.0.1", 0)) as other:
-        empty_port, peer_port = one.getsockname()[1], other.getsockname()[1]
+    empty_port, peer_port = ports.free(2)
     settings = {"EMPTY_PORT": empty_port, "PEER_PORT": peer_port, "ISSUER": signer.issuer, "KEY": signer.public_pem}
     name = f"freehold-{lab.name}-peer-{os.getpid()}"
     with tempfile.TemporaryDirectory() as folder:

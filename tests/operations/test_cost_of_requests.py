@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import socket
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
@@ -15,7 +14,7 @@ from freehold.locks import locked
 from tests.load import bench, customers, references, vegeta
 from tests.load.meter import Meter
 from tests.load.vegeta import Request, Server
-from tests.support import watch
+from tests.support import ports, watch
 from tests.support.site import Site
 
 # docs/reference/measurements.md has today's number. The rest is room for noise.
@@ -28,8 +27,7 @@ CUSTOMERS, SECONDS, EMPTY_SECONDS = 200, 20, 4
 @pytest.fixture
 def empty_ms() -> Iterator[Callable[[int], float]]:
     """Return a function that measures the CPU time of a request to an empty handler, at a rate."""
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        port = free.getsockname()[1]
+    (port,) = ports.free(1)
     options = ("--interface=asginl", "--http=1", "--no-ws", "--no-log", f"--port={port}")
     server = Server(f"http://127.0.0.1:{port}")
     with subprocess.Popen([sys.executable, "-m", "granian", *options, "empty:app"], cwd=references.FOLDER) as granian:

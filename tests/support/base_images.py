@@ -11,15 +11,14 @@ from pathlib import Path
 
 from freehold import prerequisites
 from freehold.progress import Phase
-from tests.support import watch
+from tests.support import ports, watch
 
 
 @contextmanager
 def served(archives: Mapping[str, Path], folder: Path) -> Iterator[Path]:
     """Serve OCI archives by names such as python:3.13-slim, and yield the registries.conf that leads to them."""
     program = prerequisites.unpack("docker-registry", Phase("registry"), folder / "unpack.log")
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        port = free.getsockname()[1]
+    (port,) = ports.free(1)
     address, config, settings = f"127.0.0.1:{port}", folder / "registry.yml", folder / "registries.conf"
     storage = {"filesystem": {"rootdirectory": str(folder / "registry")}}
     config.write_text(json.dumps({"version": "0.1", "storage": storage, "http": {"addr": address}}), "utf-8")

@@ -15,7 +15,7 @@ from freehold import changed_images, service_numbers
 from freehold.errors import UserError
 from freehold.lab import hosts
 from freehold.lab.podman import podman
-from tests.support import deploys, images, people, watch
+from tests.support import deploys, images, people, ports, watch
 from tests.support.commands import freehold
 from tests.support.needs import converge, variables_file
 from tests.support.site import Site
@@ -48,8 +48,7 @@ class Vendor:
 @pytest.fixture
 def vendor(site: Site, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Vendor]:
     """Run the registry from the image of the lab's hosts, as the mirror of a name that does not exist."""
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        port = free.getsockname()[1]
+    (port,) = ports.free(1)
     address, settings = f"127.0.0.1:{port}", tmp_path / "registries.conf"
     settings.write_text(f'[[registry]]\nprefix = "{REGISTRY}"\nlocation = "{address}"\ninsecure = true\n', "utf-8")
     monkeypatch.setenv("CONTAINERS_REGISTRIES_CONF", str(settings))
