@@ -1,4 +1,4 @@
-"""PostgreSQL logs slow statements, and the logs are kept for days and read by operators."""
+"""PostgreSQL logs slow statements and keeps statistics of all. Both last for days, and operators read them."""
 
 from __future__ import annotations
 
@@ -18,3 +18,12 @@ def test_a_slow_statement_is_logged_without_its_parameters(site: Site) -> None:
     logged = site.ask(host, read)
     assert f"$1::text AS {name}" in logged
     assert [line for line in logged.splitlines() if value in line] == []
+
+
+def test_the_statistics_of_statements_keep_no_password(site: Site) -> None:
+    """The exporter's user may read them, and PostgreSQL writes them to the disk."""
+    name, password = f"tried_{uuid.uuid4().hex}", uuid.uuid4().hex
+    site.sql(f"BEGIN; CREATE ROLE {name} PASSWORD '{password}'; ROLLBACK; SELECT FROM pg_am, pg_language")
+    kept = "\n".join("|".join(row) for row in site.sql("SELECT query FROM pg_stat_statements"))
+    assert "pg_am, pg_language" in kept
+    assert not [line for line in kept.splitlines() if password in line]

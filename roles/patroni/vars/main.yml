@@ -137,6 +137,8 @@ __patroni_parameters:
   log_parameter_max_length: 0  # the parameters of statements are the data of users
   log_autovacuum_min_duration: 10s
   shared_preload_libraries: pg_stat_statements
+  # It would keep each ALTER ROLE with its password, and each statement of a migration. Every scrape reads all of them.
+  pg_stat_statements.track_utility: "off"
 __patroni_replication_user: replicator
 __patroni_rewind_user: rewind
 __patroni_pooler_user: pgbouncer
