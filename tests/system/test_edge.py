@@ -10,11 +10,12 @@ from collections.abc import Iterator
 import httpx
 import pytest
 
-from tests.support import watch
+from tests.support import edge, watch
 from tests.support.people import browser
 from tests.support.site import Site
 
 FORGED_ADDRESS, FORGED_TRACE = "192.0.2.1", "3" * 32
+HOST_PROXY = edge.ASK.replace("/run/haproxy/", "/run/host-proxy/")
 
 
 @pytest.fixture
@@ -39,6 +40,41 @@ def logged(site: Site, group: str, unit: str, text: str) -> list[str]:
 def handshake(site: Site, *options: str) -> subprocess.CompletedProcess[str]:
     command = ["openssl", "s_client", "-connect", f"{site.vip}:443", "-CAfile", str(site.authority), *options]
     return subprocess.run(command, input="", capture_output=True, text=True, errors="replace", check=False, timeout=60)
+
+
+def test_health_checks_share_their_connections(site: Site) -> None:
+    """A TLS handshake costs several times as much as the check, and is the first thing to time out on a busy host."""
+
+    def counted() -> tuple[int, int]:
+        rows = [row for host in site.groups["app"] for row in edge.servers(site.ask(host, HOST_PROXY), "FRONTEND")]
+        rows = [row for row in rows if row["pxname"] == "services"]
+        return sum(int(row["req_tot"]) for row in rows), sum(int(row["conn_tot"]) for row in rows)
+
+    requests, connections = counted()
+    watch.wait_for(lambda: [] if counted()[0] > requests + 20 * len(site.groups["app"]) else ["too few checks"])
+    after = counted()
+    # The host proxies also check each other, each time with a new connection.
+    assert after[1] - connections < (after[0] - requests) / 2
+
+
+def test_the_journal_has_the_reason_of_a_failed_check(site: Site) -> None:
+    """An edge host that has no users loses its connections to one host proxy."""
+    here = next(host for host in site.groups["edge"] if not site.holds_vip(host))
+    there = next(host for host in site.groups["identity"] if host != here)
+    rule = f"ip daddr {site.addresses[there]} tcp dport 8443 meta skuid haproxy reject with tcp reset"
+    since = site.ask(here, "date +@%s").strip()
+    read = f"sudo journalctl --unit=haproxy --since={since} --output=cat | sed -n '/identity_.*{there} is DOWN/p'"
+
+    def states() -> list[edge.Server]:
+        return [one for one in edge.servers(site.ask(here, edge.ASK), there) if one["pxname"].startswith("identity_")]
+
+    site.ask(here, f"sudo nft 'table inet cut {{ chain output {{ type filter hook output priority 0; {rule}; }}; }}'")
+    try:
+        watch.wait_for(lambda: [] if site.ask(here, read) else [f"{here} still uses {there}"])
+    finally:
+        site.ask(here, "sudo nft delete table inet cut")
+    assert 'info: "no connection: ' in site.ask(here, read)
+    watch.wait_for(lambda: [one["pxname"] for one in states() if not edge.is_used(one)])
 
 
 def test_it_offers_http_2(site: Site) -> None:

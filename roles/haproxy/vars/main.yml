@@ -22,6 +22,12 @@ __haproxy_dns_settings: /etc/haproxy/dns-provider.env
 __haproxy_acme_account: "{{ haproxy_acme_account_secret | freehold.platform.acme_account }}"
 # Port of the health check for keepalived, on loopback only.
 __haproxy_health_port: 8404
+# As HAProxy sees it, inside `topology_edge_sockets`.
+__haproxy_checks_socket: /checks.sock
+__haproxy_checks_per_connection: 30
+__haproxy_checked_hosts: >-
+  {{ (__haproxy_backends | map(attribute='group') + topology_tcp.entries | map(attribute='hosts'))
+     | map('extract', groups) | flatten | unique | sort }}
 # To retry a POST, HAProxy must keep its body and headers in one buffer of 16 KiB.
 __haproxy_retry_body_bytes: 12288
 # Timeout of routes for streams (timeout_ms: 0). If a stream sends nothing for this long, its host has failed.

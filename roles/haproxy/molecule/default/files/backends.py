@@ -39,6 +39,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         """Send what the request asked of this host."""
         body = self.rfile.read(int(self.headers.get("Content-Length") or 0))
         ARRIVALS[self.headers.get("X-Test-Id", "")] += 1
+        self.close_connection |= SLOW_TLS.exists()  # so that the edge's health checks need a handshake
         wish = dict(part.split("=") for part in self.headers.get("X-Test", "").split()).get(self.name, "")
         if wish == "empty":
             self.close_connection = True
