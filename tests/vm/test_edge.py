@@ -26,6 +26,7 @@ from freehold import playbooks, secrets
 from freehold.lab import Lab, lab_name
 from freehold.lab.debian import APT_OPTIONS, CUSTOMIZE, DPKG_OPTIONS, PACKAGES, SUITE, USER, apt_sources
 from freehold.lab.machine import run
+from tests.support.ports import free
 
 ROOT = Path(__file__).resolve().parents[2]
 LOGS = ROOT / "build" / "log"
@@ -132,15 +133,6 @@ def make_disk(folder: Path, address: str) -> None:
     run("rm", "-rf", str(root))
 
 
-def free_ports(count: int) -> list[int]:
-    """Return ports of loopback that nobody listens on."""
-    sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
-    ports = [one.getsockname()[1] for one in sockets]
-    for one in sockets:
-        one.close()
-    return ports
-
-
 def write_inventory(folder: Path, lab: Lab, port: int) -> Path:
     """Return Vagrant's inventory with another way to the one machine that there is, and a state folder of its own."""
     inventory = folder / "inventory"
@@ -182,7 +174,7 @@ def machine(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Machine]:
     lab.state.mkdir(parents=True, exist_ok=True)
     secrets.generate(lab.state / "secrets.yml")
     make_disk(folder, address)
-    ports = free_ports(3)
+    ports = free(3)
     key = " ".join((folder / "host.pub").read_text().split()[:2])
     (folder / "known_hosts").write_text(f"[127.0.0.1]:{ports[0]} {key}\n")
     machine = Machine(folder, write_inventory(folder, lab, ports[0]), *ports)
