@@ -141,8 +141,8 @@ def growth() -> Panel:
 def edge() -> Panel:
     return look.lines(
         "HAProxy connections",
-        "Share of the maximum, on edge hosts and in the host proxies.",
-        Query("haproxy_process_current_connections / haproxy_process_max_connections", "{{instance}}"),
+        "Share of the maximum at the fullest port, on edge hosts and in the host proxies.",
+        Query("max by (instance) (proxy:haproxy_connections_used:ratio)", "{{instance}}"),
         unit=look.RATIO,
         limits=look.CAPACITY,
         most=1,

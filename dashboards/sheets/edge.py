@@ -88,10 +88,8 @@ def busy() -> Panel:
 def connections() -> Panel:
     return look.bars(
         "Connections in use",
-        "Share of the connections that HAProxy allows.",
-        Query(
-            f"haproxy_process_current_connections{{{HERE}}} / haproxy_process_max_connections{{{HERE}}}", "{{instance}}"
-        ),
+        "Share of the connections that HAProxy allows at its fullest port.",
+        Query(f"max by (instance) (proxy:haproxy_connections_used:ratio{{{HERE}}})", "{{instance}}"),
         unit=look.RATIO,
         width=12,
     )

@@ -199,7 +199,7 @@ def fullness() -> Panel:
         "Load of each hop",
         "The highest value of each kind: connections, memory, busy time of HAProxy's threads, CPU, disks.",
         Query("max(1 - haproxy_process_idle_time_percent / 100)", "HAProxy threads"),
-        Query("max(haproxy_process_current_connections / haproxy_process_max_connections)", "HAProxy connections"),
+        Query("max(proxy:haproxy_connections_used:ratio)", "HAProxy connections"),
         Query("max(rabbitmq_process_resident_memory_bytes / rabbitmq_resident_memory_limit_bytes)", "RabbitMQ memory"),
         Query('max(redis_memory_used_bytes{cluster="sessions"} / redis_memory_max_bytes)', "Valkey sessions memory"),
         Query(

@@ -271,6 +271,31 @@ tests:
               dashboard: "/d/freehold-edge?var-host=edge1"
               runbook: "docs/runbooks/HaproxyConnectionsFull.md"
               summary: "HAProxy on edge1 uses 85% of the connections that it allows."
+  - name: "HaproxyConnectionsFull: one port, while the process has room"
+    interval: 15s
+    input_series:
+      - series: 'haproxy_process_current_connections{instance="edge1", job="haproxy", zone="a"}'
+        values: '500x100'
+      - series: 'haproxy_process_max_connections{instance="edge1", job="haproxy", zone="a"}'
+        values: '6000x100'
+      - series: 'haproxy_frontend_current_sessions{instance="edge1", job="haproxy", zone="a", proxy="mqtt_tcp"}'
+        values: '450x100'
+      - series: 'haproxy_frontend_limit_sessions{instance="edge1", job="haproxy", zone="a", proxy="mqtt_tcp"}'
+        values: '500x100'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: HaproxyConnectionsFull
+        exp_alerts:
+          - exp_labels:
+              instance: "edge1"
+              job: "haproxy"
+              proxy: "mqtt_tcp"
+              severity: "warning"
+              zone: "a"
+            exp_annotations:
+              dashboard: "/d/freehold-edge?var-host=edge1"
+              runbook: "docs/runbooks/HaproxyConnectionsFull.md"
+              summary: "HAProxy on edge1 uses 90% of the connections that it allows for mqtt_tcp."
   - name: "HaproxyConnectionsFull: not yet"
     interval: 15s
     input_series:

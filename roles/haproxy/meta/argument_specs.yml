@@ -72,7 +72,8 @@ argument_specs:
         elements: str
         default: []
       haproxy_max_connections:
-        description: Maximum number of open connections from users on one edge host.
+        description: >-
+          Maximum number of open HTTPS connections on one edge host. Port 80 gets a quarter as many.
         type: int
         default: 4000
       haproxy_max_body_bytes:
@@ -82,7 +83,9 @@ argument_specs:
         type: int
         default: 10485760
       haproxy_connections_per_source:
-        description: Maximum number of open connections from one address. Above it, requests get a 429.
+        description: >-
+          Maximum number of requests in progress from one address. Above it, requests get a 429. An address may have a
+          tenth more connections open, unless it is in C(haproxy_never_banned). Further ones are closed.
         type: int
         default: 1000
       haproxy_requests_per_source:

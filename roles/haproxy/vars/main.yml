@@ -28,6 +28,17 @@ __haproxy_checks_per_connection: 30
 __haproxy_checked_hosts: >-
   {{ (__haproxy_backends | map(attribute='group') + topology_tcp.entries | map(attribute='hosts'))
      | map('extract', groups) | flatten | unique | sort }}
+# Open connections of each kind. Port 80 only redirects, so it gets a quarter.
+__haproxy_connections:
+  users: "{{ haproxy_max_connections | int }}"
+  plain: "{{ (haproxy_max_connections | int + 3) // 4 }}"
+  tcp: "{{ topology_tcp.entries | map(attribute='connections') | map('int') | sum }}"
+  inner: "{{ haproxy_max_connections | int if __haproxy_wafs or __haproxy_caches else 0 }}"
+  own: 500
+# A tenth more than an address may have requests in progress, so that the first ones above that get their 429.
+__haproxy_open_per_source:
+  users: "{{ (haproxy_connections_per_source | int * 11 + 9) // 10 }}"
+  plain: "{{ (haproxy_connections_per_source | int * 11 + 39) // 40 }}"
 # To retry a POST, HAProxy must keep its body and headers in one buffer of 16 KiB.
 __haproxy_retry_body_bytes: 12288
 # Timeout of routes for streams (timeout_ms: 0). If a stream sends nothing for this long, its host has failed.
@@ -63,6 +74,8 @@ __haproxy_all_limits: >-
   {{ (topology_services + [{'name': 'identity', 'routes': true, 'limits': __haproxy_login_limits}])
      | freehold.platform.edge_limits }}
 __haproxy_limits: "{{ __haproxy_all_limits.limits }}"
+# Counts open connections. Counters 0 to 3 are for requests and bans, and those in between for the limits of services.
+__haproxy_last_counter: "{{ 4 + (__haproxy_limits | map(attribute='number') + [0]) | max }}"
 __haproxy_caches: "{{ topology_services | freehold.platform.uses_cache(topology_cached_buckets) }}"
 __haproxy_wafs: >-
   {{ topology_services | freehold.platform.wafs | rejectattr('problems')

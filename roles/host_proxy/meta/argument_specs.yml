@@ -15,7 +15,7 @@ argument_specs:
         type: int
         default: 1
       host_proxy_max_connections:
-        description: Maximum number of open connections, incoming and outgoing together.
+        description: Maximum number of open connections at one port. All ports together may have twice as many.
         type: int
         default: 4096
       host_proxy_replica_slots:

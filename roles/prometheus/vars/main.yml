@@ -98,7 +98,7 @@ __prometheus_haproxy:
 __prometheus_haproxy_keep: "{{ __prometheus_haproxy_names | join('|') }}"
 __prometheus_haproxy_names: >-
   {{ ['haproxy_frontend_http_requests_total', 'haproxy_backend_responses_denied_total',
-      'haproxy_backend_http_cache_hits_total']
+      'haproxy_backend_http_cache_hits_total', 'haproxy_frontend_limit_sessions']
      + (['haproxy_process_'] | product(__prometheus_haproxy_process) | map('join') | list)
      + (['haproxy_frontend_', 'haproxy_backend_', 'haproxy_server_'] | product(__prometheus_haproxy_figures)
         | map('join') | list) }}

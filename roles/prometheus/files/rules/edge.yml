@@ -2,6 +2,12 @@
 groups:
   - name: edge
     rules:
+      # Of each port, and of all ports together, which has no label `proxy`.
+      - record: proxy:haproxy_connections_used:ratio
+        expr: >-
+          haproxy_frontend_current_sessions / haproxy_frontend_limit_sessions
+          or haproxy_process_current_connections / haproxy_process_max_connections
+
       - alert: HaproxyBackendDown
         expr: >-
           max by (instance, zone, proxy) (haproxy_server_status{job="haproxy", state="UP", server!~".+-unasked|local"})
@@ -94,12 +100,13 @@ groups:
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge"
           runbook: docs/runbooks/LimitsRefuseMany.md
       - alert: HaproxyConnectionsFull
-        expr: haproxy_process_current_connections / haproxy_process_max_connections > 0.8
+        expr: proxy:haproxy_connections_used:ratio > 0.8
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: >-
-            HAProxy on {{ $labels.instance }} uses {{ $value | humanizePercentage }} of the connections that it allows.
+            HAProxy on {{ $labels.instance }} uses {{ $value | humanizePercentage }} of the connections that it
+            allows{{ with $labels.proxy }} for {{ . }}{{ end }}.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge?var-host={{ $labels.instance }}"
           runbook: docs/runbooks/HaproxyConnectionsFull.md
       - alert: ProbeFails
