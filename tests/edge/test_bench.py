@@ -10,6 +10,7 @@ import yaml
 
 from freehold.checks import BUILD
 from tests.edge.test_cost import PARTS
+from tests.load.bench import LOW_RATE
 from tests.support.commands import freehold
 from tests.support.needs import converge, variables_file
 from tests.support.site import ROOT, Site
@@ -40,9 +41,10 @@ def usual_limits(site: Site, variables: dict[str, object]) -> Iterator[None]:
 
 
 @pytest.mark.usefixtures("usual_limits")
-def test_no_request_of_the_benchmark_fails_or_needs_the_rule_engine() -> None:
+def test_no_request_of_the_benchmark_fails_or_needs_the_rule_engine(mixed_rate: float) -> None:
     """One inspection costs about as much as a whole request, so even those of the orders alone would show."""
-    print(freehold("bench", "--quick", seconds=LONG_SECONDS))
+    rate = min(LOW_RATE, round(mixed_rate))
+    print(freehold("bench", "--quick", f"--rate={rate}", seconds=LONG_SECONDS))
     result = json.loads((BUILD / "bench.json").read_text("utf-8"))
     (found,) = (level["platform"] for level in result["levels"])
     assert (found["failed"], result["faults"]) == (0, [])
