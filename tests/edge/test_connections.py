@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import resource
 import socket
+import ssl
 import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
@@ -67,11 +68,16 @@ def is_open(connection: socket.socket) -> bool:
     return connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 1) == b"\x01"
 
 
-def test_a_full_edge_keeps_its_address_and_serves_those_it_has(site: Site, client: httpx.Client) -> None:
+def test_a_full_edge_keeps_its_address_and_serves_those_it_has(site: Site) -> None:
     """The request passes the WAF, from where it returns over another connection."""
     holder, (frontend, most, _) = site.vip_holder(), LIMITS[443]
-    assert client.get("/echo/").status_code == OK
-    with idle(site.vip, 443, most + 10):
+    context = ssl.create_default_context(cafile=site.authority)
+    # By default, the client would close its connection after 5 s without a request.
+    limits = httpx.Limits(keepalive_expiry=None)
+    with ExitStack() as stack:
+        client = stack.enter_context(httpx.Client(base_url=site.url, verify=context, limits=limits, trust_env=False))
+        assert client.get("/echo/", timeout=10).status_code == OK
+        stack.enter_context(idle(site.vip, 443, most + 10))
         until_open(site, holder, frontend, most - 50)
         end = time.monotonic() + HOLD_SECONDS
         while time.monotonic() < end:
