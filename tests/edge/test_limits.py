@@ -27,7 +27,7 @@ from tests.edge.conftest import (
     connect,
 )
 from tests.load import vegeta
-from tests.support import faults, ledger, watch
+from tests.support import edge, faults, ledger, watch
 from tests.support.commands import freehold
 from tests.support.site import Site
 
@@ -77,6 +77,35 @@ def test_requests_in_progress_are_limited_and_slow_senders_are_cut_off(site: Sit
         assert client.get("/watched/single").status_code == REFUSED
         assert slow.recv(12) == b"HTTP/1.1 408"
     assert client.get("/watched/single").status_code == OK
+
+
+@pytest.mark.parametrize(
+    "start",
+    [
+        b"POST / HTTP/1.1\r\nHost: bare.example\r\nContent-Length: 99999\r\n\r\n" + b"x" * 20000,
+        b"GET / HTTP/1.1\r\nHost: bare.example\r\nContent-Length: 99999\r\n\r\n" + b"x" * 20000,
+        b"POST /?%b HTTP/1.1\r\nHost: bare.example\r\nX-Real-IP: %b\r\nContent-Length: 99999\r\n\r\n%b"
+        % (b"x" * 7000, b"x" * 7000, b"x" * 2000),
+    ],
+    ids=["POST", "GET", "long head"],
+)
+def test_slow_uploads_leave_the_places_of_other_requests_free(site: Site, client: httpx.Client, start: bytes) -> None:
+    """Each app host takes 40 requests of a route at a time."""
+    context, holder = ssl.create_default_context(cafile=site.authority), site.vip_holder()
+    places = 40 * len(site.groups["app"])
+
+    def in_progress() -> int:
+        backends = edge.servers(site.ask(holder, edge.ASK), "BACKEND")
+        return sum(int(row["scur"]) for row in backends if row["pxname"].startswith("bare_"))
+
+    with ExitStack() as stack:
+        for _ in range(places):
+            slow = context.wrap_socket(socket.create_connection((site.vip, 443), 30), server_hostname=site.vip)
+            stack.enter_context(slow).sendall(start)
+        watch.wait_for(lambda: [] if (now := in_progress()) == places else [f"{now} are in progress"], 20)
+        assert client.post("/", headers={"Host": "bare.example"}, content="x" * 12000).status_code == OK
+    watch.wait_for(lambda: [f"{now} are in progress"] if (now := in_progress()) else [])
+    assert client.post("/", headers={"Host": "bare.example"}, content="x" * 10**6).json()["length"] == 10**6
 
 
 def test_failed_logins_at_keycloak_are_limited(site: Site, stranger: Stranger) -> None:

@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import json
+import socket
+import ssl
 import subprocess
+import time
 import uuid
 from collections.abc import Iterator
 
@@ -127,3 +130,12 @@ def test_a_service_learns_the_real_address_of_a_client(site: Site, client: httpx
 def test_an_order_that_is_too_large_to_be_sent_again_is_refused(client: httpx.Client) -> None:
     response = client.post("/v1/orders", content="x" * 12289, headers={"Idempotency-Key": uuid.uuid4().hex})
     assert (response.status_code, response.json()["status"]) == (413, 413)
+
+
+def test_an_order_in_chunks_is_refused_once_it_is_too_large_for_a_retry(site: Site) -> None:
+    context = ssl.create_default_context(cafile=site.authority)
+    with context.wrap_socket(socket.create_connection((site.vip, 443), 30), server_hostname=site.vip) as slow:
+        slow.sendall(b"POST /v1/orders HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n")
+        time.sleep(0.5)
+        slow.sendall(b"4000\r\n%b\r\n" % (b" " * 0x4000))
+        assert slow.recv(12) == b"HTTP/1.1 413"

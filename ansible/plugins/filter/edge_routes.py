@@ -40,7 +40,7 @@ def edge_routes(services: list[dict[str, Any]]) -> list[dict[str, Any]]:
 
 
 def edge_backends(services: list[dict[str, Any]]) -> list[dict[str, Any]]:
-    """Return one backend for each combination of service, timeout and retry policy.
+    """Return one backend for each combination of service, timeout and retry policy, and one for its uploads.
 
     Only the first backend of a service runs health checks. The others use its results.
     """
@@ -61,8 +61,14 @@ def edge_backends(services: list[dict[str, Any]]) -> list[dict[str, Any]]:
                     "sticky": bool(service.get("sticky")),
                     "canary": service.get("kind") == "web",
                     "checked_by": checked_by,
+                    "uploads": False,
                 }
                 checked_by = checked_by or name
+        # Streams have so many places on each host that their uploads need no others.
+        if longest := max(map(_timeout, service.get("routes") or []), default=0):
+            name = f"{service['name']}_uploads"
+            own = {"name": name, "timeout_ms": longest, "retries": 1, "retry_posts": False, "uploads": True}
+            backends[name] = backends[checked_by] | own | {"checked_by": checked_by}
     return list(backends.values())
 
 

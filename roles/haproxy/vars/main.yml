@@ -41,6 +41,8 @@ __haproxy_open_per_source:
   plain: "{{ (haproxy_connections_per_source | int * 11 + 39) // 40 }}"
 # To retry a POST, HAProxy must keep its body and headers in one buffer of 16 KiB.
 __haproxy_retry_body_bytes: 12288
+# HAProxy reserves 1 KiB of that buffer, and needs some bytes for each header. So a full one has more than this.
+__haproxy_full_buffer_bytes: 14336
 # Timeout of routes for streams (timeout_ms: 0). If a stream sends nothing for this long, its host has failed.
 __haproxy_stream_timeout_ms: 60000
 # Maximum number of streams on a host. They stay open for hours, so many of them do not mean that a host is slow.

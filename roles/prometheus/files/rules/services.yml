@@ -7,8 +7,9 @@ groups:
       - record: service:responses:rate1m
         expr: >-
           sum by (service, code) (label_replace(
-          rate(haproxy_backend_http_responses_total{job="haproxy", proxy=~".+_[0-9]+_[0-9]+.*"}[1m]),
-          "service", "$1", "proxy", "(.+)_[0-9]+_[0-9]+(_retry_posts)?"))
+          rate(haproxy_backend_http_responses_total{job="haproxy", proxy=~".+_([0-9]+_[0-9]+.*|uploads)"}[1m]),
+          "service", "$1", "proxy", "([^_]+)_.+"))
+      # Without uploads, which take as long as their senders.
       - record: service:request_seconds:mean
         expr: >-
           max by (service, instance, zone) (label_replace(
