@@ -43,7 +43,8 @@ def usual_limits(site: Site, variables: dict[str, object]) -> Iterator[None]:
 @pytest.mark.usefixtures("usual_limits")
 def test_no_request_of_the_benchmark_fails_or_needs_the_rule_engine(mixed_rate: float) -> None:
     """One inspection costs about as much as a whole request, so even those of the orders alone would show."""
-    rate = min(LOW_RATE, round(mixed_rate))
+    # The requests that measure `mixed_rate` cost about a quarter less than those of the benchmark.
+    rate = min(LOW_RATE, round(0.7 * mixed_rate))
     print(freehold("bench", "--quick", f"--rate={rate}", seconds=LONG_SECONDS))
     result = json.loads((BUILD / "bench.json").read_text("utf-8"))
     (found,) = (level["platform"] for level in result["levels"])
