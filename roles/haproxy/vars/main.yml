@@ -28,12 +28,14 @@ __haproxy_checks_per_connection: 30
 __haproxy_checked_hosts: >-
   {{ (__haproxy_backends | map(attribute='group') + topology_tcp.entries | map(attribute='hosts'))
      | map('extract', groups) | flatten | unique | sort }}
+# After a reload, the old process has this long to finish its requests.
+__haproxy_old_process_seconds: 60
 # Open connections of each kind. Port 80 only redirects, so it gets a quarter.
 __haproxy_connections:
   users: "{{ haproxy_max_connections | int }}"
   plain: "{{ (haproxy_max_connections | int + 3) // 4 }}"
   tcp: "{{ topology_tcp.entries | map(attribute='connections') | map('int') | sum }}"
-  inner: "{{ haproxy_max_connections | int if __haproxy_wafs or __haproxy_caches else 0 }}"
+  inner: "{{ haproxy_max_connections | int if __haproxy_wafs or __haproxy_caches else 100 }}"
   own: 500
 # A tenth more than an address may have requests in progress, so that the first ones above that get their 429.
 __haproxy_open_per_source:
