@@ -57,7 +57,7 @@ def connections(site: Site, host: str, frontend: str) -> int:
 
 
 def until_open(site: Site, host: str, frontend: str, count: int) -> None:
-    watch.wait_for(lambda: [] if (now := connections(site, host, frontend)) >= count else [f"{now} are open"], 20)
+    watch.wait_for(lambda: [] if (now := connections(site, host, frontend)) >= count else [f"{now} are open"])
 
 
 def not_used(site: Site, asked: str, host: str) -> list[str]:
@@ -98,18 +98,17 @@ def test_port_80_cannot_take_the_connections_of_port_443(site: Site) -> None:
 
 @pytest.mark.parametrize("port", LIMITS)
 def test_one_address_cannot_take_all_connections(site: Site, stranger: Callable[..., str], port: int) -> None:
-    address, (_, _, share) = stranger(UNHURRIED), LIMITS[port]
-    with idle(site.vip, port, share, address) as kept, ExitStack() as stack:
-        more = [stack.enter_context(socket.socket()) for _ in range(50)]
-        for one in more:
-            one.bind((address, 0))
-            one.connect_ex((site.vip, port))
-        watch.wait_for(lambda: [] if (now := sum(map(is_open, kept + more))) == share else [f"{now} are open"], 4)
-        with connect(site, stranger()) as other:
-            assert other.get("/echo/").status_code == OK
-    with connect(site, address) as again:
-        watch.wait_for(lambda: [] if connections(site, site.vip_holder(), LIMITS[port][0]) < share else ["still open"])
-        assert again.get("/echo/").status_code == OK
+    holder, address, (frontend, _, share) = site.vip_holder(), stranger(UNHURRIED), LIMITS[port]
+    url = f"{'http' if port == 80 else 'https'}://{site.vip}/v1/products"
+    with connect(site, address) as greedy, connect(site, stranger()) as other:
+        with idle(site.vip, port, share, address) as kept:
+            until_open(site, holder, frontend, share)
+            with pytest.raises((httpx.NetworkError, httpx.RemoteProtocolError)):
+                greedy.get(url)
+            assert sum(map(is_open, kept)) == share
+            assert not other.get(url).is_error
+        watch.wait_for(lambda: [] if connections(site, holder, frontend) < share / 2 else ["they are still open"])
+        assert not greedy.get(url).is_error
 
 
 def test_a_full_port_of_a_host_proxy_leaves_room_for_the_others(site: Site) -> None:

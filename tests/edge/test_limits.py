@@ -102,7 +102,7 @@ def test_slow_uploads_leave_the_places_of_other_requests_free(site: Site, client
         for _ in range(places):
             slow = context.wrap_socket(socket.create_connection((site.vip, 443), 30), server_hostname=site.vip)
             stack.enter_context(slow).sendall(start)
-        watch.wait_for(lambda: [] if (now := in_progress()) == places else [f"{now} are in progress"], 20)
+        watch.wait_for(lambda: [] if (now := in_progress()) == places else [f"{now} are in progress"])
         assert client.post("/", headers={"Host": "bare.example"}, content="x" * 12000).status_code == OK
     watch.wait_for(lambda: [f"{now} are in progress"] if (now := in_progress()) else [])
     assert client.post("/", headers={"Host": "bare.example"}, content="x" * 10**6).json()["length"] == 10**6
