@@ -36,9 +36,11 @@ ANSWER_SECONDS = 10.0  # one more than the edge tries
 LONGEST_SECONDS = 3 * 3600  # of a load that nothing ends; on a slow machine, an upgrade takes over an hour
 KEEP_ALIVE_SECONDS = 20.0
 RENEW_SECONDS = 120.0
-# At most as many requests are unanswered as are sent within this time, so a machine that became slower gets fewer
-# requests instead of failing them all. It is longer than the virtual IP takes to move.
+# While as many requests are unanswered as are sent within this time, the rate drops to MIN_RATE. So a machine that
+# became slower gets fewer requests instead of failing them all. It is longer than the virtual IP takes to move.
 OPEN_SECONDS = 1.5
+# Not 0: requests to a dead host stay open until they time out, and only a new one shows that another host answers.
+MIN_RATE = 5
 # What is read of orders is settled by then.
 SETTLED_SECONDS = 5
 SECRET_VARIABLE = "FREEHOLD_MACHINE_SECRET"  # noqa: S105  (its name)
@@ -125,16 +127,19 @@ async def send(asked: argparse.Namespace) -> list[Attempt]:
     ):
         renewing = asyncio.create_task(renew(client, asked))
         print("logged in", flush=True)
-        room = asyncio.Semaphore(asked.at_once or math.ceil(asked.rate * OPEN_SECONDS))
-        start = time.monotonic()
+        max_open = asked.at_once or math.ceil(asked.rate * OPEN_SECONDS)
+        unanswered: set[asyncio.Task[None]] = set()
+        start, last_sent = time.monotonic(), 0
         for number in range(asked.most):
             intended = start + number / asked.rate
             await asyncio.sleep(max(0.0, intended - time.monotonic()))
-            if room.locked() and not asked.at_once and not stop.is_set():
-                continue
-            await room.acquire()
+            if asked.at_once and len(unanswered) >= max_open:
+                await asyncio.wait(unanswered, return_when=asyncio.FIRST_COMPLETED)
             if stop.is_set():
                 break
+            if len(unanswered) >= max_open and number - last_sent < asked.rate / MIN_RATE:
+                continue
+            last_sent = number
             attempt = Attempt(key=f"{asked.name}-{number}", intended=time.monotonic() if asked.at_once else intended)
             attempts.append(attempt)
             if asked.mixed and number % 10:
@@ -145,7 +150,8 @@ async def send(asked: argparse.Namespace) -> list[Attempt]:
                 task = group.create_task(read(client, path, attempt))
             else:
                 task = group.create_task(place(client, [{"sku": next(items), "quantity": 1}], attempt))
-            task.add_done_callback(lambda _: room.release())
+            unanswered.add(task)
+            task.add_done_callback(unanswered.remove)
         renewing.cancel()
     return attempts
 
@@ -170,8 +176,8 @@ async def renew(client: aiohttp.ClientSession, asked: argparse.Namespace) -> Non
 class Load:
     """Orders at a fixed rate (open loop), for a limited time.
 
-    While very many requests are unanswered, new ones are skipped. With `at_once` they wait instead, so that the machine
-    gets as many as it can handle.
+    While very many requests are unanswered, most new ones are skipped. With `at_once` they wait instead, so that the
+    machine gets as many as it can handle.
     """
 
     def __init__(

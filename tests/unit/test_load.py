@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import asyncio
+import itertools
 import math
 import os
 import sys
@@ -15,10 +16,11 @@ from aiohttp import web
 from tests.support import orders
 
 RATE = 100
+PROBES = 5
 
 
-def test_no_more_orders_are_unanswered_than_come_within_a_moment(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Those that come meanwhile are left out, and the load goes on at its rate afterwards."""
+def test_only_a_few_orders_are_sent_while_many_are_unanswered(monkeypatch: pytest.MonkeyPatch) -> None:
+    """These few show when a server is back, although a dead one keeps the others. Then the full rate returns."""
     most = math.ceil(RATE * orders.OPEN_SECONDS)
 
     async def load() -> list[orders.Attempt]:
@@ -42,12 +44,10 @@ def test_no_more_orders_are_unanswered_than_come_within_a_moment(monkeypatch: py
         monkeypatch.setattr(orders, "open_client", client)
         monkeypatch.setattr(orders, "log_in", lambda _: "")
         options = {"url": "", "authority": "", "keep_alive": True, "at_once": 0, "mixed": False, "skus": ["A"]}
-        asked = argparse.Namespace(name="load", rate=RATE, most=10 * most, **options)
+        asked = argparse.Namespace(name="load", rate=RATE, most=100 * most, **options)
         sending = asyncio.create_task(orders.send(asked))
-        for _ in range(most):
-            await arrived.get()
-        await asyncio.sleep(1)
-        assert arrived.empty()
+        for _ in range(most + PROBES):
+            await asyncio.wait_for(arrived.get(), orders.ANSWER_SECONDS)
         quick.set()
         for _ in range(RATE):
             await arrived.get()
@@ -61,3 +61,6 @@ def test_no_more_orders_are_unanswered_than_come_within_a_moment(monkeypatch: py
         monkeypatch.setattr(sys, "stdin", stdin)
         attempts = asyncio.run(load())
     assert {attempt.status for attempt in attempts} == {202}
+    steps = [round((second.intended - first.intended) * RATE) for first, second in itertools.pairwise(attempts)]
+    assert steps[: most - 1 + PROBES] == [1] * (most - 1) + [RATE // orders.MIN_RATE] * PROBES
+    assert 1 in steps[most + PROBES :]
