@@ -215,12 +215,15 @@ def test_an_order_that_is_refused_says_why(page: Page, products: Products, worke
 
 def test_the_storefront_is_used_by_keyboard_alone(page: Page, worker: Workers) -> None:
     page.goto("/login?next=/")
+    # Chromium applies `autofocus` when it draws the page, which can be after the load event. Earlier keys are lost.
+    expect(page.get_by_label("Username or email")).to_be_focused()
     page.keyboard.type("anna")
     page.keyboard.press("Tab")
     page.get_by_label("Password", exact=True).focus()
     page.keyboard.type(PASSWORD)
     page.keyboard.press("Enter")
     expect(page.locator(".card")).not_to_have_count(0)
+    expect(page.locator("#who")).to_have_text("anna@example.com")  # until then, the basket has no button
 
     def tab_to(name: str) -> None:
         for _ in range(80):
