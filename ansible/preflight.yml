@@ -48,6 +48,9 @@
       {%- endif -%}
       {%- endfor -%}
       {{ found }}
+    __preflight_foreign_archives: >-
+      {{ topology_services | selectattr('hosts', 'in', group_names) | map(attribute='archive') | select | unique
+         | select('freehold.platform.foreign_to', __base_architecture) }}
     __preflight_login: "{{ __preflight.survey.login }}"
     __preflight_resolvers: "{{ topology_resolvers | select('match', '^[0-9.]+$') | reject('match', '^127[.]') }}"
     __preflight_reached:
@@ -70,6 +73,11 @@
         msg: >-
           {{ inventory_hostname }}: containers need cgroup version 2 alone in /sys/fs/cgroup. Remove
           systemd.unified_cgroup_hierarchy=0 from the kernel's command line.
+      - that: __preflight_foreign_archives | length == 0
+        msg: >-
+          {{ inventory_hostname }} is {{ __base_architecture }}, but these images are built for another architecture:
+          {{ __preflight_foreign_archives | join(', ') }}. Build them for {{ __base_architecture }}. The sample shop
+          always gets the controller's architecture: use another controller, or set `sample_shop_enabled: false`.
       - that: address in __preflight.survey.addresses
         msg: >-
           address of {{ inventory_hostname }} is {{ address }}, but the host has

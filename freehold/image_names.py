@@ -7,6 +7,7 @@ import json
 import os
 import re
 import subprocess
+import tarfile
 from collections.abc import Collection
 from dataclasses import dataclass
 
@@ -48,6 +49,25 @@ def is_usable(image: object, archive: object = "") -> bool:
     """Return whether the name says where the image is. A guessed registry could have a stranger's image."""
     parts = NAME.fullmatch(str(image))
     return is_pinned(image) or bool(parts and (archive or parts["registry"]))
+
+
+def is_foreign(archive: str, machine: str) -> bool:
+    """Return whether an OCI archive is built only for other architectures. The push reports an unreadable one."""
+    try:
+        with tarfile.open(archive) as opened:
+            return ARCHITECTURES.get(machine, machine) not in _architectures(opened, "index.json")
+    except (OSError, EOFError, KeyError, ValueError, tarfile.TarError):
+        return False
+
+
+def _architectures(archive: tarfile.TarFile, name: str) -> set[str]:
+    """Return the architectures of an index, a manifest or a configuration."""
+    file = archive.extractfile(name if name in archive.getnames() else f"./{name}")
+    content = json.load(file) if file else {}
+    if "architecture" in content:
+        return {content["architecture"]}
+    parts = content.get("manifests") or [content["config"]]
+    return {found for part in parts for found in _architectures(archive, f"blobs/{part['digest'].replace(':', '/')}")}
 
 
 def resolve(image: str, archive: str, machines: Collection[str]) -> Resolved:

@@ -22,6 +22,11 @@ base:
     says: [data1 runs Ubuntu 24.04, Debian 13]
   - facts: {distribution_major_version: "12", distribution_version: "12.11"}
     says: [data1 runs Debian 12.11]
+  - facts: {architecture: aarch64}
+    vars: {group_names: [grafana, identity, jaeger, loki, ops]}
+    change: {needs: {encryption: {}}}
+    says: ["data1 is aarch64, but the programs of these groups need x86_64 (amd64): grafana, jaeger, loki",
+           "data1 is aarch64, but OpenBao needs x86_64"]
   - facts: {memtotal_mb: 1000}
     says: ["memory_mb of data1 is 1792, but the host has 1000 MB"]
   - facts: {mounts: [{mount: /, size_available: 1000000}]}
@@ -404,8 +409,6 @@ prometheus:
   - vars: {prometheus_retention_size: much}
     says: [prometheus_retention_size must be a size such as 512MB or 20GB (it is much)]
 jaeger:
-  - facts: {architecture: aarch64}
-    says: ["ops1 is aarch64: Jaeger runs on x86_64"]
   - vars: {jaeger_retention_hours: 0}
     says: ["jaeger_retention_hours must be between 1 and 8760, a year (it is 0)"]
   - vars: {jaeger_retention_mb: 32}
@@ -416,8 +419,6 @@ jaeger:
     says: [jaeger_memory_mb must be between 384 and memory_mb of ops1, (it is 100000)]
 # Variables of inventories from the time of Loki have their effect.
 victorialogs:
-  - facts: {architecture: aarch64}
-    says: ["ops1 is aarch64: VictoriaLogs runs on x86_64"]
   - vars: {loki_retention_days: 0}
     says: [victorialogs_retention_days must be between 1 and 3650 (it is 0)]
   - vars: {loki_retention_mb: 32}
@@ -432,8 +433,6 @@ oauth2_proxy:
 grafana:
   - vars: {grafana_dashboard_files: [/nowhere/shop]}
     says: [grafana_dashboard_files must have absolute paths of files, /nowhere/shop]
-  - facts: {architecture: aarch64}
-    says: ["ops1 is aarch64: Grafana runs on x86_64"]
   - vars: {__grafana_given: true, grafana_secret_key: ""}
     says: [grafana_secret_key, must not be empty, make up, vault.yml]
   - vars: {topology_loki_hosts: [ops2]}
@@ -484,8 +483,8 @@ openbao:
     vars: {openbao_secret: ""}
     says: [openbao_secret and its previous values must have at least 20 characters, vault.yml]
   - change: {needs: {encryption: {}}}
-    facts: {ansible_local: {openbao: {fingerprints: [of another secret]}}, architecture: aarch64}
-    says: [lack a value that ops1 has used, ops1 is aarch64]
+    facts: {ansible_local: {openbao: {fingerprints: [of another secret]}}}
+    says: [lack a value that ops1 has used]
 waf:
   - change: {waf: {mode: blok, ignored: [], ignore: ["a b", 949110], openapi: nowhere.json}}
     says: ["`waf.mode` of orders-api must be one of off, report, block (it is blok)", "(it has ignored)",

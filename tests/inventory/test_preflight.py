@@ -10,6 +10,7 @@ import socket
 from pathlib import Path
 
 from tests.inventory.conftest import Inventory, run_playbook
+from tests.support import archives
 
 HOSTS = ("app1", "edge1")
 PLAYBOOK = "ansible/preflight.yml"
@@ -35,6 +36,7 @@ def free_port(*ports: int) -> socket.socket:
 
 def test_all_misfits_of_all_hosts_are_told_at_once(inventory: Inventory) -> None:
     """Not the first only, and each with its value; also who has a port that the platform takes."""
+    archive = archives.write(inventory.folder / "state/artifacts/orders.tar", "s390x")
     with free_port(8405, 9100) as listener:
         port = listener.getsockname()[1]
         status, told = preflight(
@@ -55,6 +57,8 @@ def test_all_misfits_of_all_hosts_are_told_at_once(inventory: Inventory) -> None
         assert f"port {port} by " in told[host]
     assert "containers cannot reach its name servers (127.0.0.53)" in told["app1"]
     assert "name servers" not in told["edge1"]
+    assert f"built for another architecture: {archive}." in told["app1"]
+    assert "architecture" not in told["edge1"]
 
 
 def test_hosts_that_are_not_reached_are_told_with_the_way_out(inventory: Inventory, tmp_path: Path) -> None:

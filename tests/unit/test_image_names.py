@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import json
 import time
+from pathlib import Path
 
 import pytest
 
 from freehold import image_names
 from freehold.errors import UserError
+from tests.support import archives
 
 DIGEST = f"sha256:{'a' * 64}"
 
@@ -49,3 +51,17 @@ def test_only_the_variant_of_the_hosts_is_chosen() -> None:
     assert image_names._variant("shop", index, ["x86_64", ""]).startswith("sha256:")
     with pytest.raises(UserError, match="not built for riscv64, only for amd64, arm64"):
         image_names._variant("shop", index, ["riscv64"])
+
+
+@pytest.mark.parametrize("prefix", ["", "./"])
+@pytest.mark.parametrize(("built", "is_foreign"), [(["amd64"], True), (["arm64"], False), (["amd64", "arm64"], False)])
+def test_an_archive_needs_a_variant_for_the_host(
+    tmp_path: Path, built: list[str], is_foreign: bool, prefix: str
+) -> None:
+    archive = archives.write(tmp_path / "shop.tar", *built, prefix=prefix)
+    assert image_names.is_foreign(archive, "aarch64") == is_foreign
+
+
+def test_an_unreadable_archive_is_not_called_foreign(tmp_path: Path) -> None:
+    assert not image_names.is_foreign(str(tmp_path / "missing.tar"), "aarch64")
+    assert not image_names.is_foreign(__file__, "aarch64")

@@ -1,4 +1,4 @@
-"""Tests for the names of container images."""
+"""Tests for the names and archives of container images."""
 
 from __future__ import annotations
 
@@ -26,4 +26,9 @@ class TestModule:
 
     def tests(self) -> dict[str, Any]:
         """Return them by name."""
-        return {"pinned": image_names.is_pinned, "with_usable_image": with_usable_image, "to_look_up": to_look_up}
+        return {
+            "foreign_to": image_names.is_foreign,
+            "pinned": image_names.is_pinned,
+            "to_look_up": to_look_up,
+            "with_usable_image": with_usable_image,
+        }

@@ -16,6 +16,9 @@ __base_bare_tiers: >-
      | reject('in', topology_tier_networks | dict2items | selectattr('value') | map(attribute='key')) }}
 __base_shared_addresses: >-
   {{ topology_addresses | dict2items | groupby('value') | selectattr('1.1', 'defined') | map('first') }}
+# The roles of these groups run late, so their hosts are refused here, before anything has changed.
+__base_x86_groups: "{{ ['grafana', 'jaeger', 'loki'] | select('in', group_names) }}"
+__base_architecture: "{{ ansible_facts['architecture'] | default('x86_64') }}"
 __base_name: "{{ inventory_hostname }}"
 __base_namesakes: >-
   {{ groups['all'] | zip(groups['all'] | map('replace', '.', '-'))
@@ -62,6 +65,14 @@ __base_rules:
     msg: >-
       {{ inventory_hostname }} runs {{ ansible_facts['distribution'] }} {{ ansible_facts['distribution_version'] }},
       but Freehold needs Debian 13 (trixie).
+  - that: __base_architecture == 'x86_64' or not __base_x86_groups
+    msg: >-
+      {{ inventory_hostname }} is {{ __base_architecture }}, but the programs of these groups need x86_64 (amd64):
+      {{ __base_x86_groups | join(', ') }}. Use another server, or remove this one from these groups.
+  - that: __base_architecture == 'x86_64' or 'identity' not in group_names or not topology_needs.used_by.encryption
+    msg: >-
+      {{ inventory_hostname }} is {{ __base_architecture }}, but OpenBao needs x86_64 (amd64). Use other servers for the
+      group identity, or remove `encryption` from the `needs` of all services.
   - that: ansible_version.full is version(__base_oldest_ansible, '>=')
     msg: >-
       ansible-core must be {{ __base_oldest_ansible }} or newer (it is {{ ansible_version.full }}). Run `make venv` to

@@ -55,10 +55,6 @@ __grafana_rules:
   - that: grafana_dashboard_files | select('abs') | select('file') | length == grafana_dashboard_files | length
     msg: >-
       grafana_dashboard_files must have absolute paths of files (it has {{ grafana_dashboard_files | join(', ') }}).
-  - that: ansible_facts['architecture'] | default('x86_64') == 'x86_64'
-    msg: >-
-      {{ inventory_hostname }} is {{ ansible_facts['architecture'] | default('') }}: Grafana runs on x86_64 (amd64)
-      only. Remove the host from the group grafana.
   - that: >-
       not __grafana_given
       or [grafana_admin_password, grafana_secret_key, grafana_oidc_client_secret] | select | length == 3

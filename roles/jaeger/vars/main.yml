@@ -35,10 +35,6 @@ __jaeger_files:
   - {src: jaeger-bound.timer.j2, dest: /etc/systemd/system/jaeger-bound.timer}
 
 __jaeger_rules:
-  - that: ansible_facts['architecture'] | default('x86_64') == 'x86_64'
-    msg: >-
-      {{ inventory_hostname }} is {{ ansible_facts['architecture'] | default('') }}: Jaeger runs on x86_64 (amd64) only.
-      Remove the host from the group jaeger.
   - that: jaeger_retention_hours >= 1 and jaeger_retention_hours <= 8760
     msg: "jaeger_retention_hours must be between 1 and 8760, a year (it is {{ jaeger_retention_hours }})."
   - that: jaeger_retention_mb >= 64

@@ -40,5 +40,3 @@ __openbao_rules:
     msg: >-
       openbao_secret and openbao_secrets_previous lack a value that {{ inventory_hostname }} has used, or have another
       order. Encrypted data would be unreadable. Use the current vault (docs/how-to/encryption.md#replace-the-keys).
-  - that: not __openbao_is_needed or ansible_facts['architecture'] | default('x86_64') == 'x86_64'
-    msg: "{{ inventory_hostname }} is {{ ansible_facts['architecture'] }}: OpenBao is installed on x86_64 (amd64) only."

@@ -52,10 +52,6 @@ __victorialogs_retirement_files:
   - {src: loki-removal.timer.j2, dest: /etc/systemd/system/loki-removal.timer}
 
 __victorialogs_rules:
-  - that: ansible_facts['architecture'] | default('x86_64') == 'x86_64'
-    msg: >-
-      {{ inventory_hostname }} is {{ ansible_facts['architecture'] | default('') }}: VictoriaLogs runs on x86_64 (amd64)
-      only. Remove the host from the group loki.
   - that: victorialogs_retention_days >= 1 and victorialogs_retention_days <= 3650
     msg: "victorialogs_retention_days must be between 1 and 3650 (it is {{ victorialogs_retention_days }})."
   - that: victorialogs_retention_mb >= 64
