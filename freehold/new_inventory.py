@@ -19,7 +19,7 @@ from freehold.alert_test import Mail, receiver, send
 from freehold.command import hint
 from freehold.errors import UserError, WrongValueError
 from freehold.progress import notes
-from freehold.servers import Network, choose, is_private, survey
+from freehold.servers import Network, check_free_address, choose, controller_networks, is_private, survey
 
 NUMBERS = "1 server to try it, or at least 3 to survive the loss of one"
 DATA_HOSTS = 3  # an odd number, and more of them make writing slower
@@ -61,19 +61,21 @@ def create(wishes: Wishes) -> None:
     """Ask the servers, send a test alert, then write the inventory and its vault.
 
     Raises:
-        UserError: a server does not answer, or the test alert could not be sent. Nothing was written.
+        UserError: a server does not answer or fit, or the test alert could not be sent. Nothing was written.
     """
     folder = paths.inventory(wishes.inventory)
     if folder.exists():
         raise WrongValueError("inventory", f"must be the name of a new folder ({paths.short(folder)} exists)")
     reports = survey(wishes.hosts, wishes.user)
-    network = choose(wishes.hosts, [report["survey"]["networks"] for report in reports])
-    receivers = []
-    if wishes.alerts != "none":
-        receivers = [receiver(wishes.alerts)]
+    networks = [report["survey"]["networks"] for report in reports]
+    network = choose(wishes.hosts, networks)
+    if wishes.vip != DNS and not wishes.claim:
+        check_free_address(wishes.vip, network.addresses, networks)
+    receivers = [receiver(wishes.alerts)] if wishes.alerts != "none" else []
+    settings, kept = variables(wishes, network, reports, receivers)
+    if receivers:
         send(receivers[0], wishes.mail, wishes.domain or wishes.inventory)
         notes.print(f"Sent a test alert to {wishes.alerts}.", markup=False)
-    settings, kept = variables(wishes, network, reports, receivers)
     texts = {"hosts.yml": hosts(wishes, network, reports), "group_vars/all/main.yml": _with_common(settings)}
     password = _vault(folder, wishes.inventory, secrets.made_up(with_sample=wishes.sample_shop) | kept)
     for name, text in texts.items():
@@ -158,8 +160,7 @@ def variables(
         found["topology_resolvers"] = list(
             dict.fromkeys(s for report in reports for s in report["survey"]["resolvers"])
         )
-    here = {report["survey"]["login"]["address"] for report in reports if report["survey"]["login"]}
-    found["topology_controller_networks"] = sorted(f"{address}/32" for address in here)
+    found["topology_controller_networks"] = controller_networks([report["survey"]["login"] for report in reports])
     kept: dict[str, Any] = dict(wishes.secrets)
     if wishes.mail:
         found["alertmanager_receivers"] = receivers

@@ -42,9 +42,7 @@ def ask(given: Mapping[str, str | None], *, sample_shop: bool = True) -> Wishes:
     vip = virtual_ip(vip)
     if vip == DNS and not domain:
         raise WrongValueError("domain", "must be a name if users reach the servers by DNS")
-    claim = str(given["claim"])
-    if claim not in ("", "hetzner"):
-        claim = str(Path(claim).resolve())
+    claim = _claim(given, vip)
     alerts = _given(given, "alerts", "Who gets alerts: an email address, the address of a webhook, or none", NONE)
     kept = {"keepalived_claim_token": _secret("API token for the floating address", CLAIM_TOKEN)} if claim else {}
     mail = None
@@ -65,6 +63,24 @@ def virtual_ip(text: str) -> str:
     if vip != DNS and not _is_address(vip):
         raise WrongValueError("vip", f"must be an IPv4 address, or dns (it is {vip})")
     return vip
+
+
+def _claim(given: Mapping[str, str | None], vip: str) -> str:
+    """Return the program that moves the address at the provider; empty if none is needed."""
+    claim = str(given["claim"]).strip()
+    if vip != DNS and not given["vip"]:
+        question = "If that is a floating address of your provider, what moves it: hetzner, a program's path, or none"
+        claim = _given(given, "claim", question, NONE)
+    if claim.lower() in ("", NONE):
+        return ""
+    if vip == DNS:
+        raise WrongValueError("claim", "needs the floating address in --vip (it is dns)")
+    if claim.lower() == "hetzner":
+        return "hetzner"
+    program = Path(claim).expanduser().resolve()
+    if not program.is_file():
+        raise WrongValueError("claim", f"must be hetzner, or a program on this machine ({claim} is not a file)")
+    return str(program)
 
 
 def _is_address(text: str) -> bool:

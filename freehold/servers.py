@@ -9,7 +9,7 @@ from ipaddress import IPv4Network
 from typing import Any
 
 from freehold import playbooks
-from freehold.errors import NoAnswerError, UserError
+from freehold.errors import NoAnswerError, UserError, WrongValueError
 
 # Freehold's containers have these addresses on every app host.
 CONTAINERS = IPv4Network("10.89.0.0/16")
@@ -84,6 +84,32 @@ def choose(hosts: list[str], networks: list[list[str]]) -> Network:
                 "the others. Connect the servers to a private network, or give addresses that they have themselves."
             )
     return Network(hosts, None)
+
+
+def check_free_address(vip: str, addresses: list[str], networks: list[list[str]]) -> None:
+    """Refuse a virtual IP that the servers cannot take over by themselves, next to these addresses of theirs."""
+    if vip in addresses:
+        raise WrongValueError("vip", f"must be an address that no server has (it is {vip})")
+    for address, its in zip(addresses, networks, strict=True):
+        network = next(one.network for one in map(ipaddress.IPv4Interface, its) if str(one.ip) == address)
+        if ipaddress.IPv4Address(vip) not in network:
+            raise WrongValueError(
+                "vip",
+                f"must be a free address in a network that the servers share (it is {vip}, but {address} is in "
+                f"{network}). For a floating address of your provider, add --claim. Otherwise use --vip dns",
+            )
+
+
+def controller_networks(logins: list[dict[str, str]]) -> list[str]:
+    """Return from where the servers saw this machine log in."""
+    addresses = sorted({login["address"] for login in logins if login})
+    if others := [address for address in addresses if ":" in address]:
+        raise WrongValueError(
+            "hosts",
+            f"must be reached over IPv4 (this machine logged in from {others[0]}). Give the servers' IPv4 addresses, "
+            "or set `AddressFamily inet` for them in your SSH configuration",
+        )
+    return [f"{address}/32" for address in addresses]
 
 
 def is_private(network: IPv4Network) -> bool:

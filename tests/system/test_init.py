@@ -61,7 +61,11 @@ def test_the_inventory_is_complete(site: Site, tmp_path: Path, webhook: tuple[st
     assert (refused.returncode, "--alerts" in refused.stderr) == (2, True), refused.stderr
     assert not (tmp_path / "shop").exists()
 
-    done = freehold(tmp_path, environment, *words, "--vip=dns", f"--alerts={address}")
+    words += ["--vip=203.0.113.20", f"--alerts={address}"]
+    refused = freehold(tmp_path, environment, *words)
+    assert (refused.returncode, "--claim" in refused.stderr) == (2, True), refused.stderr
+
+    done = freehold(tmp_path, environment | {"CLAIM_TOKEN": "made-up"}, *words, "--claim=hetzner")
     assert done.returncode == 0, done.stderr
     assert len(posted) == 1
     project, password = tmp_path / "shop", tmp_path / ".freehold-production"
