@@ -59,7 +59,8 @@
           {{ inventory_hostname }} could not be checked: {{ __preflight.survey.why }} Ansible connects to
           {{ ansible_host | default(inventory_hostname) }} as {{ ansible_user | default('the user that runs it') }} and
           becomes root with sudo. Correct ansible_host, ansible_port, ansible_user or its key in the inventory, or the
-          user's sudo rights on the host.
+          user's sudo rights on the host. If its host key is unknown, log in once with ssh. If you have replaced the
+          server, first run `ssh-keygen -R {{ ansible_host | default(inventory_hostname) }}`.
     __preflight_fits:
       - that: __preflight.survey.init == 'systemd'
         msg: >-
@@ -116,7 +117,8 @@
         msg: >-
           {{ inventory_hostname }}: packets of keepalived (VRRP, IP protocol 112) do not reach
           {{ __preflight_vrrp_lost | join(', ') }}. Allow the protocol between the edge hosts in your provider's
-          firewall. If that is not possible, let users reach the edge by DNS (docs/reference/edge.md).
+          firewall, and ICMP, by which they answer this check. If that is not possible, let users reach the edge by DNS
+          (docs/reference/edge.md).
       - that: __preflight.survey.packages == ''
         msg: >-
           {{ inventory_hostname }}: the package sources do not work: {{ __preflight.survey.packages }}. Correct
@@ -154,3 +156,9 @@
     - name: Report all problems
       freehold.platform.preflight:
         rules: "{{ __preflight_reached if not __preflight.survey.reached else __base_rules + __preflight_fits }}"
+
+    - name: Check that no other machine has the virtual IP
+      ansible.builtin.include_role:
+        name: keepalived
+        tasks_from: network.yml
+      when: "'edge' in group_names"

@@ -74,3 +74,4 @@ def test_hosts_that_are_not_reached_are_told_with_the_way_out(inventory: Invento
         assert "127.0.0.1 as nobody" in told[host]
         assert "Connection refused" in told[host]
         assert "Correct ansible_host" in told[host]
+        assert "ssh-keygen -R 127.0.0.1" in told[host]

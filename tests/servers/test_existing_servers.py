@@ -7,14 +7,14 @@ import os
 import re
 import shlex
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
 import yaml
 
-from freehold.lab import Lab, lab_name
+from freehold.lab import Lab, lab_name, machine
 from freehold.lab import ssh as lab_ssh
 from freehold.lab.hosts import HostSpec
 from freehold.lab.volumes import Volume
@@ -72,6 +72,19 @@ def addresses(request: pytest.FixtureRequest) -> Iterator[list[str]]:
         yield [spec.address for spec in specs]
     finally:
         lab.destroy()
+
+
+def check_refusals(lab: Lab, run: Callable[[str], str]) -> None:
+    """Show that preflight finds a network without VRRP, and a virtual IP that is taken."""
+
+    def refusal(options: str = "") -> str:
+        return " ".join(run(f"! LC_ALL=C.UTF-8 .venv/bin/ansible-playbook ansible/preflight.yml {options}").split())
+
+    nft = ("nsenter", "--net", f"--target={lab.host('server2').pid}", "nft")
+    machine.run(*nft, "table ip provider { chain input { type filter hook input priority 0; ip protocol 112 drop; }; }")
+    assert f"(VRRP, IP protocol 112) do not reach node2 ({lab.prefix}.18, no answer)." in refusal()
+    machine.run(*nft, "delete table ip provider")
+    assert f"topology_vip {lab.prefix}.1 is already in use" in refusal(f"-e topology_vip={lab.prefix}.1")
 
 
 @pytest.mark.parametrize(
@@ -132,6 +145,8 @@ def test_the_page_leads_to_a_system_that_takes_orders(
         run(".venv/bin/ansible-vault encrypt inventories/production/group_vars/all/vault.yml")
         environment |= habits.PROFILE
     for heading in ("3. Prepare the controller", "4. Check the servers", "5. Install"):
+        if "Check" in heading and len(addresses) > 1 and not with_habits:
+            check_refusals(lab, run)
         for command in commands(heading):
             printed = run(command)
         environment |= habits.PROXY if with_habits else {}  # the first of these steps has downloaded everything
