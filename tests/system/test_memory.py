@@ -18,3 +18,16 @@ def test_postgresql_and_etcd_are_protected_but_sessions_are_not(site: Site) -> N
         echo "$before" >"$score"
     """
     assert site.ask(host, "sudo sh", script).split() == ["0"]
+
+
+def test_monitoring_is_ended_before_services_and_those_before_stores_and_logins(site: Site) -> None:
+    """By size alone, the kernel would choose Keycloak and RabbitMQ when many small replicas fill a host."""
+
+    def scores(group: str, *commands: str) -> list[int]:
+        found = site.ask(site.groups[group][0], f"pgrep --full '^({'|'.join(commands)})' || true").split()
+        return [int(site.ask(site.groups[group][0], f"cat /proc/{pid}/oom_score_adj")) for pid in found]
+
+    services = scores("app", "[^ ]*python3 -P /opt/orders/bin/orders (serve|worker)")
+    assert min(services) > max(scores("rabbitmq", "[^ ]*beam.smp .* rabbit boot") + scores("identity", "java "))
+    # Each of these is optional.
+    assert all(score > max(services) for score in scores("ops", "/opt/(grafana|jaeger|victorialogs)"))
