@@ -20,6 +20,10 @@
       {{ roles | unique + (['openbao'] if 'identity' in group_names else [])
          + (['waf', 'edge_cache', 'edge_dns', 'edge_bgp'] if 'edge' in group_names else []) }}
     __validate_providers: "{{ ['fleet'] if fleet_provider is defined else [] }}"
+    __validate_budget: >-
+      {%- set names = query('ansible.builtin.varnames', '^__.+_budget_mb$') -%}
+      {{ dict(names | map('regex_replace', '^__|_budget_mb$', '')
+              | zip(query('ansible.builtin.vars', *names) | map('int')) | selectattr(1)) }}
   tasks:
     - name: Check the variables that all roles share
       freehold.platform.preflight:
@@ -38,6 +42,14 @@
       freehold.platform.preflight:
         hosts: "{{ ansible_play_hosts }}"
         roles: "{{ __validate_roles + __validate_providers }}"
+        # Not a refusal: parts rarely use all of their memory at the same time.
+        warnings:
+          - that: topology_memory_parts | int == 1 or __validate_budget.values() | sum <= memory_mb | int
+            msg: >-
+              Memory can run out on {{ inventory_hostname }}: its parts may need
+              {{ __validate_budget.values() | sum }} MB, but memory_mb is {{ memory_mb }}
+              ({{ __validate_budget | dictsort(by='value', reverse=true) | map('join', ' ') | join(', ') }}).
+              Lower `memory_mb`, `replicas` or `scaling.max` of services, or add memory (docs/reference/memory.md).
         variables:
           ansible_facts:
             distribution: Debian

@@ -39,6 +39,10 @@ options:
       - Variables have the same precedence as when a play runs these roles.
     type: list
     elements: str
+  warnings:
+    description: Rules that only print a warning. They see the variables of O(roles), if those are valid.
+    type: list
+    elements: dict
   variables:
     description: Variables for O(roles), with the precedence of C(vars) in a task that includes a role.
     type: dict
@@ -59,7 +63,7 @@ class ActionModule(ActionBase):
 
     _requires_connection = False
     _supports_check_mode = True
-    _VALID_ARGS = frozenset({"rules", "roles", "variables", "hosts"})
+    _VALID_ARGS = frozenset({"rules", "roles", "warnings", "variables", "hosts"})
     # The variables of all hosts. Each task has a process of its own, so these are never outdated.
     _hostvars: ClassVar[dict[str, object]] = {}
 
@@ -125,7 +129,10 @@ class ActionModule(ActionBase):
             failures += _failed_rules(rules, templar)
         # If a rule has reported a variable, its type adds nothing.
         reported = set(re.findall(r"\w+", " ".join(text for text in failures if not text.startswith("the rule `"))))
-        return failures + _wrong_types({name: options[name] for name in options if name not in reported}, templar)
+        failures += _wrong_types({name: options[name] for name in options if name not in reported}, templar)
+        for warning in [] if failures else _failed_rules(self._task.args.get("warnings", []), templar):
+            self._display.warning(warning)
+        return failures
 
 
 def _failed_rules(rules: object, templar: TemplateEngine) -> list[str]:

@@ -1,4 +1,7 @@
 ---
+# Its part of the host's memory, for the system, proxies, exporters and other small programs. validate.yml adds them up.
+__base_budget_mb: 256
+
 __base_packages: [openssh-server, sudo, chrony, ca-certificates, curl, less, procps, iproute2, iputils-ping]
 
 __base_minimum_free_mb: 1024

@@ -1,4 +1,7 @@
 ---
+# Its part of the host's memory. validate.yml adds them up.
+__edge_cache_budget_mb: "{{ 128 if __edge_cache_is_needed else 0 }}"
+
 __edge_cache_packages: [varnish, varnish-modules]
 __edge_cache_is_needed: "{{ topology_services | freehold.platform.uses_cache(topology_cached_buckets) }}"
 __edge_cache_dir: /var/cache/edge-cache

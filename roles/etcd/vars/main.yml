@@ -1,4 +1,7 @@
 ---
+# Its part of the host's memory. validate.yml adds them up.
+__etcd_budget_mb: 64
+
 __etcd_packages: [etcd-server, etcd-client, curl]
 __etcd_data_dir: /var/lib/etcd/default
 # This file allows etcd to start without data, to form or join a cluster. It is deleted after that start, or by a

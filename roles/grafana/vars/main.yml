@@ -1,4 +1,7 @@
 ---
+# Its part of the host's memory. validate.yml adds them up.
+__grafana_budget_mb: "{{ grafana_memory_mb // 2 }}"
+
 # The vendor's archive. Its checksum is also in Arch Linux's package grafana-bin.
 __grafana_artifact:
   name: grafana

@@ -1,4 +1,7 @@
 ---
+# Its part of the host's memory. validate.yml adds them up.
+__jaeger_budget_mb: "{{ jaeger_memory_mb // 4 }}"
+
 # Version 1.76.0 of the Go module is 2.13.0 of the program. The sha256 is that of a build by Go 1.26.8, with the options
 # of freehold/artifacts.py.
 __jaeger_artifact:

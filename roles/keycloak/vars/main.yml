@@ -1,4 +1,7 @@
 ---
+# Its part of the host's memory. validate.yml adds them up.
+__keycloak_budget_mb: "{{ keycloak_heap_mb + 300 }}"
+
 __keycloak_artifact:
   name: keycloak
   version: 26.7.3

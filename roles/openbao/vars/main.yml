@@ -1,4 +1,7 @@
 ---
+# Its part of the host's memory. validate.yml adds them up.
+__openbao_budget_mb: "{{ 128 if __openbao_is_needed else 0 }}"
+
 # Licensed under the MPL 2.0. The sha256 is that of the program in the tests (tests/support/openbao.py).
 __openbao_artifact:
   name: openbao

@@ -1,4 +1,7 @@
 ---
+# Its part of the host's memory. validate.yml adds them up.
+__patroni_budget_mb: "{{ __patroni_memory_mb }}"
+
 __patroni_version: "{{ topology_postgres_version | int }}"
 __patroni_packages:
   - "postgresql-{{ __patroni_version }}"

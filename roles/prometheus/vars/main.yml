@@ -1,4 +1,7 @@
 ---
+# Its part of the host's memory. validate.yml adds them up.
+__prometheus_budget_mb: "{{ memory_mb | int // 4 // topology_memory_parts | int }}"
+
 __prometheus_packages: [prometheus, prometheus-blackbox-exporter]
 __prometheus_dir: /etc/prometheus
 __prometheus_web_file: "{{ __prometheus_dir }}/prometheus-web.yml"

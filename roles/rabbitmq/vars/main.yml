@@ -1,4 +1,7 @@
 ---
+# Its part of the host's memory. validate.yml adds them up.
+__rabbitmq_budget_mb: "{{ rabbitmq_memory_mb }}"
+
 # A running broker still loads Erlang files, so an upgrade of these packages would break it.
 __rabbitmq_packages: [rabbitmq-server, erlang-base]
 __rabbitmq_unit_files:

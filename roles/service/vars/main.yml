@@ -106,7 +106,7 @@ __service_unknown_egress: >-
 __service_bad_settings: >-
   {{ __service_all | map(attribute='settings') | map('dict2items') | flatten | selectattr('value', 'search', '\n')
      | map(attribute='key') }}
-__service_memory_mb: "{{ __service_here | freehold.platform.service_memory }}"
+__service_budget_mb: "{{ __service_here | freehold.platform.service_memory }}"
 __service_scaled: "{{ __service_all | selectattr('scaling') }}"
 __service_metrics: "{{ __service_scaled | map(attribute='scaling.metrics') | flatten }}"
 __service_bad_metrics: >-
@@ -215,9 +215,9 @@ __service_rules:
       | difference(groups) | sort | join(', ') }}).
   - that: __service_bad_settings | length == 0
     msg: "services: every setting must be a single line ({{ __service_bad_settings | join(', ') }} has more)."
-  - that: __service_memory_mb | int <= memory_mb | int
+  - that: __service_budget_mb | int <= memory_mb | int
     msg: >-
-      services: the replicas on {{ inventory_hostname }} may take {{ __service_memory_mb }} MB together, but memory_mb
+      services: the replicas on {{ inventory_hostname }} may take {{ __service_budget_mb }} MB together, but memory_mb
       of the host is {{ memory_mb }}. Lower `memory_mb`, `replicas` or `task.concurrency` of a service, or give the host
       more memory.
   - that: __service_etcd_password | length > 0

@@ -1,4 +1,7 @@
 ---
+# Its part of the host's memory. validate.yml adds them up.
+__swift_budget_mb: "{{ 128 if inventory_hostname in topology_storage_hosts else 0 }}"
+
 # Debian's packages with Swift's services would add uWSGI and a second syslog server.
 # libisal2 computes the checksums that the `aws` command sends.
 __swift_packages: [haproxy, libisal2, memcached, nftables, python3-swift, rsync]

@@ -220,8 +220,8 @@ argument_specs:
         default: /var/lib/haproxy
       topology_memory_parts:
         description: >-
-          Number of the tiers C(app), C(data) and C(ops) that share this host. Each of them gets an equal part of its
-          memory.
+          Number of the tiers C(app), C(data) and C(ops) that share this host. The stores and Prometheus divide their
+          memory by it.
         type: int
         default: "{{ [['app', 'data', 'ops'] | intersect(group_names) | length, 1] | max }}"
       topology_certificate_ports:

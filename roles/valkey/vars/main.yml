@@ -1,4 +1,7 @@
 ---
+# Its part of the host's memory. validate.yml adds them up.
+__valkey_budget_mb: "{{ __valkey_wanted_mb | int + __valkey_own_mb | int }}"
+
 __valkey_packages: [prometheus-redis-exporter, valkey-server, valkey-tools]
 __valkey_target: freehold-valkey.target
 __valkey_spread_seconds: 15

@@ -1,4 +1,7 @@
 ---
+# Its part of the host's memory. validate.yml adds them up.
+__victorialogs_budget_mb: "{{ victorialogs_memory_mb // 4 }}"
+
 # The sha256 is that of a build by Go 1.26.8, with the options of freehold/artifacts.py.
 __victorialogs_artifact:
   name: victorialogs
