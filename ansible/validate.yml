@@ -49,7 +49,7 @@
               Memory can run out on {{ inventory_hostname }}: its parts may need
               {{ __validate_budget.values() | sum }} MB, but memory_mb is {{ memory_mb }}
               ({{ __validate_budget | dictsort(by='value', reverse=true) | map('join', ' ') | join(', ') }}).
-              Lower `memory_mb`, `replicas` or `scaling.max` of services, or add memory (docs/reference/memory.md).
+              Lower a service's `memory_mb`, `replicas` or `scaling.max`, or add memory (docs/reference/memory.md).
         variables:
           ansible_facts:
             distribution: Debian

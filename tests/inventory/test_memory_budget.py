@@ -19,6 +19,7 @@ def warnings(folder: Path, capsys: pytest.CaptureFixture[str], **changes: object
     """Return what a user reads about the memory of the example's three hosts, each with 4,096 MB."""
     with phase("validate") as current:
         playbooks.run("validate", "example", current, folder / "log", "-e", json.dumps(variables(folder) | changes))
+    assert "cannot be evaluated" not in (folder / "log").read_text()
     return re.findall(r"Memory can run out on (.*)", capsys.readouterr().err)
 
 
