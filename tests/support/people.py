@@ -6,6 +6,7 @@ import html
 import re
 import ssl
 import threading
+import time
 import uuid
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -67,9 +68,11 @@ def logging_in(
     def repeat() -> None:
         while not ended.wait(pause):
             with browser(site) as client:
+                client.event_hooks["response"].append(_print_error)
                 answers.append(log_in(client, user))
             if in_use:
-                answers.append(in_use.get("/v1/me").json().get("subject", ""))
+                _print_error(me := in_use.get("/v1/me"))
+                answers.append(me.json().get("subject", ""))
 
     with ThreadPoolExecutor(1) as pool:
         repeating = pool.submit(repeat)
@@ -78,6 +81,12 @@ def logging_in(
         finally:
             ended.set()
         repeating.result()
+
+
+def _print_error(answer: httpx.Response) -> None:
+    """Print when which step failed. pytest shows it, and the lab with its logs may be gone by then."""
+    if answer.is_error:
+        print(time.strftime("%T"), answer.request.method, answer.url.path, answer.status_code)
 
 
 def make_operator(site: Site, user: str) -> None:
