@@ -19,6 +19,7 @@
       - {path: "{{ __patroni_config_dir }}", group: postgres, mode: "0750"}
     files:
       - {copy: rewind.py, dest: "{{ __patroni_rewind_program }}", mode: "0755"}
+      - {copy: close-clients, dest: "{{ __patroni_close_program }}", mode: "0755"}
       - src: patroni.yml.j2
         dest: "{{ __patroni_config_dir }}/patroni.yml"
         group: postgres

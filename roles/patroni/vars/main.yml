@@ -14,6 +14,8 @@ __patroni_extension_packages: >-
   {{ topology_needs.database_packages | map('regex_replace', '^', 'postgresql-' ~ __patroni_version ~ '-') }}
 __patroni_open_files: 20000
 __patroni_program: /usr/local/lib/freehold/patroni
+__patroni_close_program: /usr/local/lib/freehold/close-clients
+__patroni_close_clients: "{{ __patroni_close_program }} {{ topology_ports.pgbouncer }}"
 __patroni_rewind_program: /usr/local/lib/freehold/pg_rewind
 __patroni_rejoin_program: /usr/local/lib/freehold/patroni-rejoin
 # Its modification time shows when this host last got a new copy of the data because WAL was missing.

@@ -13,6 +13,7 @@
     directories:
       - {path: "{{ __pgbouncer_config_dir }}", group: pgbouncer, mode: "0750"}
     files:
+      - {src: ident.conf.j2, dest: "{{ __pgbouncer_config_dir }}/ident.conf", group: pgbouncer, mode: "0640"}
       - {src: pgbouncer.ini.j2, dest: "{{ __pgbouncer_config_dir }}/pgbouncer.ini", group: pgbouncer, mode: "0640"}
       - {src: pgbouncer_hba.conf.j2, dest: "{{ __pgbouncer_config_dir }}/hba.conf", group: pgbouncer, mode: "0640"}
   notify: Reload PgBouncer
