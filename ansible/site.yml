@@ -105,6 +105,17 @@
         name: backup
         tasks_from: recover_database.yml
 
+# Before PostgreSQL, because it holds the logins during a switchover.
+- name: Configure the host proxy on the ops hosts
+  hosts: [identity, registry, jaeger, loki, grafana, autoscaler]
+  strategy: freehold.platform.freehold
+  force_handlers: true
+  become: true
+  any_errors_fatal: true
+  gather_facts: false
+  roles:
+    - role: host_proxy
+
 - name: Configure PostgreSQL and PgBouncer
   hosts: postgres
   strategy: freehold.platform.freehold
@@ -126,20 +137,14 @@
   gather_facts: false
   tags: [always]
   tasks:
+    - name: Move the primary away from this host
+      ansible.builtin.include_tasks: tasks/switchover.yml
+      when: "'roll_patroni_primary' in group_names and not ansible_check_mode"
+
     - name: Restart this database and wait until it is back
       ansible.builtin.include_role:
         name: patroni
         tasks_from: roll.yml
-
-- name: Configure the host proxy on the ops hosts
-  hosts: [identity, registry, jaeger, loki, grafana, autoscaler]
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
-  roles:
-    - role: host_proxy
 
 # Keycloak finishes its start while the next plays run.
 - name: Configure Keycloak

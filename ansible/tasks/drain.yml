@@ -16,6 +16,10 @@
   ansible.builtin.include_role: {name: service, tasks_from: drain_volumes}
   when: drain is defined and 'app' in group_names and topology_needs.used_by.volume | length > 0
 
+- name: Move the PostgreSQL primary
+  ansible.builtin.include_tasks: switchover.yml
+  when: "'postgres' in group_names"
+
 - name: Drain PostgreSQL
   ansible.builtin.include_role: {name: patroni, tasks_from: drain}
   when: "'postgres' in group_names"

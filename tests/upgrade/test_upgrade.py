@@ -56,7 +56,7 @@ def test_an_upgrade_loses_nothing_and_fails_no_request(site: Site) -> None:
         before = stored(site, client)
         load = Load(site, SKUS, rate=RATE, name="upgrade", mixed=True)
         # On a slow machine the upgrade takes longer than an unused session lasts.
-        with logging_in(site, user, pause=60, in_use=client) as subjects:
+        with logging_in(site, user, pause=2, in_use=client) as subjects:
             load.during(up)
         me = client.get("/v1/me")
         if me.is_success:  # a lost session fails the test below, after the checks of the data

@@ -36,8 +36,9 @@ description:
     another one takes over first.
   - C(whole) waits until the cluster has a primary, and every other member streams from it.
   - C(drained) does the same, and then makes another member the primary if this one is.
+  - C(handed_over) only makes another member the primary, and returns as soon as that one accepts writes.
 options:
-  state: {type: str, choices: [present, reloaded, restarted, whole, drained], required: true}
+  state: {type: str, choices: [present, reloaded, restarted, whole, drained, handed_over], required: true}
   connection:
     description: How to reach the cluster.
     type: dict
@@ -92,6 +93,7 @@ RETURN = r"""
 did: {description: The changes in words., type: list, returned: always}
 roll: {description: Whether the running member needs a restart., type: bool, returned: always}
 primary: {description: Whether this member is the primary., type: bool, returned: always}
+successor: {description: The member that this one made the primary. Otherwise empty., type: str, returned: always}
 """
 
 SOCKET = "/var/run/postgresql"
@@ -209,6 +211,7 @@ class Member:
         self.is_running = self._systemctl("is-active", "--quiet") == 0
         self.roll = False
         self.is_primary = False
+        self.successor = ""
 
     @functools.cached_property
     def _rest(self) -> Rest:
@@ -357,8 +360,7 @@ class Member:
         if self._module.check_mode:
             return
         self._wait("another member is missing, so this one is not restarted", self._others_are_well)
-        if self._rest.status(self._name).get("role") == "primary" and self._awaited:
-            self._switch_over()
+        self.handed_over()
         self._must("restart")
         self._wait(
             f"PostgreSQL on {self._name} does not run again",
@@ -377,6 +379,11 @@ class Member:
         if self.is_primary and self._awaited and not self._module.check_mode:
             self._switch_over()
             self.whole()
+
+    def handed_over(self) -> None:
+        """Make another member the primary if this one is."""
+        if self._rest.status(self._name).get("role") == "primary" and self._awaited and not self._module.check_mode:
+            self._switch_over()
 
     def _is_whole(self) -> bool:
         try:
@@ -421,6 +428,7 @@ class Member:
             raise ApiError(f"switchover to {candidate}: {status} {text}")
         self.did.insert(0, f"made {candidate} the primary")
         self._wait(f"{candidate} is not the primary", lambda: self._rest.status(candidate).get("role") == "primary")
+        self.successor = candidate
 
 
 class Databases:
@@ -624,6 +632,7 @@ STATES = {
     "restarted": Member.restarted,
     "whole": Member.whole,
     "drained": Member.drained,
+    "handed_over": Member.handed_over,
 }
 
 
@@ -684,7 +693,13 @@ def main() -> None:
         STATES[module.params["state"]](member)
     except (ApiError, OSError, http.client.HTTPException) as error:
         module.fail_json(msg=f"patroni: {error}", did=member.did)
-    module.exit_json(changed=bool(member.did), did=member.did, roll=member.roll, primary=member.is_primary)
+    module.exit_json(
+        changed=bool(member.did),
+        did=member.did,
+        roll=member.roll,
+        primary=member.is_primary,
+        successor=member.successor,
+    )
 
 
 if __name__ == "__main__":

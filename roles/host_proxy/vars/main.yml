@@ -51,6 +51,10 @@ __host_proxy_routes: >-
 __host_proxy_host_services: "{{ topology_host_services | selectattr('hosts', 'in', group_names) }}"
 __host_proxy_identity: "{{ topology_host_services | selectattr('name', 'eq', 'identity') | first }}"
 __host_proxy_is_identity: "{{ __host_proxy_identity.hosts in group_names }}"
+__host_proxy_hold: /usr/local/lib/freehold/hold.lua
+__host_proxy_holding: >-
+  {{ __host_proxy_keycloaks.results | default([]) | selectattr('ready', 'defined') | selectattr('ready')
+     | map(attribute='item') }}
 __host_proxy_identity_gateways: >-
   {{ __host_proxy_services | selectattr('egress', 'contains', 'identity')
      | map(attribute='number')
@@ -94,6 +98,7 @@ __host_proxy_figures: >-
 __host_proxy_save_state: /usr/local/lib/freehold/save-proxy-state
 __host_proxy_files:
   - {copy: save-state, dest: "{{ __host_proxy_save_state }}", mode: "0755"}
+  - {copy: hold.lua, dest: "{{ __host_proxy_hold }}"}
   - {src: withdraw.j2, dest: /usr/local/lib/freehold/withdraw, mode: "0755"}
   - {src: host-proxy.service.j2, dest: /etc/systemd/system/host-proxy.service}
   - src: haproxy.cfg.j2
