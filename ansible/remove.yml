@@ -25,13 +25,18 @@
           - that: ansible_limit is undefined and not ansible_check_mode
             msg: Data is deleted on all hosts or on none. Leave --limit and --check out.
 
+    - name: Find the stores that need not run
+      ansible.builtin.import_role: {name: topology, tasks_from: idle_stores}
+
     - name: Delete what the host has of it
       ansible.builtin.include_role:
         name: "{{ __remove_part.role }}"
         tasks_from: remove
       vars:
         __removed_name: "{{ __remove_part.prefix | default('') }}{{ service }}"
-      when: __remove_part.group in group_names and __removed_name not in topology_needs.used_by[__remove_part.need]
+      when:
+        - __remove_part.group in group_names and __remove_part.group not in topology_idle_stores
+        - __removed_name not in topology_needs.used_by[__remove_part.need]
       loop:
         - {need: postgres, role: patroni, group: postgres}
         - {need: valkey, role: valkey, group: valkey}

@@ -29,10 +29,14 @@
   become: true
   gather_facts: false
   tasks:
+    - name: Find the stores that need not run
+      ansible.builtin.import_role: {name: topology, tasks_from: idle_stores}
+
     - name: Empty the cache
       ansible.builtin.include_role:
         name: valkey
         tasks_from: empty_cache.yml
+      when: "'valkey' not in topology_idle_stores"
 
 - name: Remove later users from Keycloak's memory
   hosts: identity

@@ -8,6 +8,9 @@
   gather_facts: false
   max_fail_percentage: 0
   tasks:
+    - name: Find the stores that need not run
+      ansible.builtin.import_role: {name: topology, tasks_from: idle_stores}
+
     - name: Configure Prometheus
       ansible.builtin.include_role:
         name: prometheus

@@ -21,6 +21,10 @@
         tasks_from: shared
       run_once: true  # noqa: run-once[task]
 
+    - name: Find the stores that need not run
+      ansible.builtin.import_role: {name: topology, tasks_from: idle_stores}
+      tags: [always]
+
     # plugins/module_utils/unapplied.py explains them. They are in memory, because a reboot applies all files.
     - name: Keep notes of changed files until they are applied
       ansible.builtin.set_fact:
@@ -216,6 +220,7 @@
   gather_facts: false
   roles:
     - role: valkey
+      when: "'valkey' not in topology_idle_stores"
 
 - name: Restart changed Valkey instances, one host at a time
   hosts: roll_valkey
@@ -241,6 +246,7 @@
   gather_facts: false
   roles:
     - role: rabbitmq
+      when: "'rabbitmq' not in topology_idle_stores"
 
 - name: Restart changed brokers, one at a time
   hosts: roll_rabbitmq

@@ -49,6 +49,9 @@
         tasks_from: shared
         apply: {run_once: true}
 
+    - name: Find the stores that need not run
+      ansible.builtin.import_role: {name: topology, tasks_from: idle_stores}
+
     - name: Look for updates
       freehold.platform.host_update:
         state: looked

@@ -17,6 +17,9 @@
   roles:
     - role: topology
   tasks:
+    - name: Find the stores that need not run
+      ansible.builtin.import_role: {name: topology, tasks_from: idle_stores}
+
     - name: Check the databases
       ansible.builtin.include_role: {name: patroni, tasks_from: upgrade_check}
 

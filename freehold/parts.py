@@ -172,6 +172,7 @@ PARTS: dict[str, Part] = {
     ),
     "upgrade": Part("a lab of the first release, upgraded while it is in use", _upgrade),
     "package": Part("a lab that `freehold up` builds after `pip install`", partial(_alone, "package", "tests/package")),
+    "idle-stores": Part("stores that start at their first use", partial(_alone, "idle-stores", "tests/package")),
     "vm": Part("the edge's roles on a virtual machine with its own kernel", testing.vm),
 }
 

@@ -26,6 +26,7 @@ OLD_DAYS = 7
 PENDING = "/usr/local/lib/freehold/pending-updates"
 PATRONI = "/etc/freehold/patroni/patroni.yml"
 SPREAD = "/etc/valkey/spread.json"
+STORES = {"valkey": SPREAD, "rabbitmq": "/etc/rabbitmq/rabbitmq.conf"}
 OPEN_VOLUME = "/var/lib/freehold-volumes/{}/open"
 OWN_VALKEYS = "/etc/valkey/own/*.server.conf"
 # Debian's package of each part, and the unit that its role enables. Hosts can have packages that they do not use.
@@ -284,6 +285,7 @@ def status(vip: str = "") -> dict[str, Any]:
     known = versions(started)
     answers: dict[str, Any] = {"versions": known, "units": tell(units, started), "updates": tell(updates)}
     answers["restart"] = tell(restart)
+    answers["unconfigured"] = [store for store, file in STORES.items() if not os.path.exists(file)]
     if os.path.exists(SPREAD):
         with open(SPREAD, encoding="utf-8") as file:
             spread = json.load(file)

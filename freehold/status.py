@@ -71,6 +71,7 @@ class Status:
     alert_receivers: list[str] = field(default_factory=list)
     backups: str = ""
     restarts: dict[str, list[str]] = field(default_factory=dict)
+    idle_stores: list[str] = field(default_factory=list)
     skipped: dict[str, str] = field(default_factory=dict)
     problems: list[str] = field(default_factory=list)
 
@@ -97,7 +98,12 @@ def read(inventory: str) -> Status:
     names = ("address", "zone", "group_names", "topology_vip", "topology_state_dir", "alertmanager_receivers")
     variables = playbooks.variables(inventory, "all", *names, *recovery_sheet.VARIABLES)
     vip = next(iter(variables.values()))["topology_vip"]
-    return summarise(inventory, variables, ask(inventory, "status", *filter(None, [vip])))
+    status = summarise(inventory, variables, ask(inventory, "status", *filter(None, [vip])))
+    if status.idle_stores:
+        found = next(iter(playbooks.variables(inventory, "app[0]", "topology_unused_stores").values()))
+        needed = set(status.idle_stores) - {store["name"] for store in found["topology_unused_stores"]}
+        status.problems += [f"{store} is needed, but not started. Run a converge." for store in sorted(needed)]
+    return status
 
 
 def ask(inventory: str, *words: str) -> Answers:
@@ -123,6 +129,7 @@ def summarise(inventory: str, variables: Answers, answers: Answers) -> Status:
     )
     if status.vip:
         status.problems += _unless_one(f"virtual IP {status.vip}", status.vip_hosts)
+    _add_idle_stores(status, answers)
     _add_leaders(status, answers)
     _add_own_valkeys(status, answers)
     _add_alerts(status, answers)
@@ -159,6 +166,17 @@ def _host(variables: dict[str, Any], answer: dict[str, Any]) -> Host:
         units=units if isinstance(units, dict) else {"units": units},
         updates=updates,
     )
+
+
+def _add_idle_stores(status: Status, answers: Answers) -> None:
+    """Add the stores that were started on none of their hosts. An image may have their packages all the same."""
+    for store in ("rabbitmq", "valkey"):
+        hosts = {name: host for name, host in status.hosts.items() if store in host.groups and host.up}
+        if hosts and all(store in answers[name].get("unconfigured", []) for name in hosts):
+            status.idle_stores.append(store)
+            for host in hosts.values():
+                host.units.pop(f"{store}-server", None)
+                host.versions.pop(f"{store}-server", None)
 
 
 def _add_leaders(status: Status, answers: Answers) -> None:
@@ -223,8 +241,8 @@ def _add_own_valkeys(status: Status, answers: Answers) -> None:
 
 
 def _runs(status: Status, group: str) -> bool:
-    """Return whether the inventory has a part that is optional."""
-    return any(group in host.groups for host in status.hosts.values())
+    """Return whether the inventory has a part that is optional, and it was started."""
+    return group not in status.idle_stores and any(group in host.groups for host in status.hosts.values())
 
 
 def _add_alerts(status: Status, answers: Answers) -> None:
@@ -297,6 +315,7 @@ def _print(status: Status) -> None:
         "Valkey cache": leaders["valkey_cache"],
         **{f"Valkey of {name}": ", ".join(hosts) or "none" for name, hosts in status.valkeys.items()},
         "RabbitMQ queues": ", ".join(sorted(f"{queue} {host}" for queue, host in status.queues.items())) or "none",
+        "not started": ", ".join(status.idle_stores),
         "replicas by load": ", ".join(f"{name} {count}" for name, count in status.replicas.items()),
         "hosts by load": ", ".join(f"{name} {count}" for name, count in status.tiers.items()),
         "alerts that fire": "unknown" if status.alerts is None else ", ".join(status.alerts) or "none",

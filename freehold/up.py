@@ -335,13 +335,6 @@ def order_command(inventory: str, authority: Path) -> str:
     )
 
 
-def _unused(inventory: str) -> list[str]:
-    """Return the optional stores that the inventory has, and that no service may connect to."""
-    found = next(iter(playbooks.variables(inventory, "app", "topology_services", "groups").values()))
-    used = {name.removesuffix("_proxy") for service in found["topology_services"] for name in service["egress"]}
-    return [store for store in ("valkey", "rabbitmq") if found["groups"].get(store) and store not in used]
-
-
 def _card(run: Run, seconds: float) -> None:
     state = paths.short(run.state)
     next_ones = [
@@ -358,8 +351,6 @@ def _card(run: Run, seconds: float) -> None:
     ]
     if run.has_shop:
         lines += ["", "Send an order:", f"  {order_command(run.inventory, run.state / 'pki' / 'ca.crt')}"]
-    if unused := _unused(run.inventory) if not run.has_shop else []:
-        lines += ["", f"No service uses {' or '.join(unused)}. To save memory, see docs/reference/inventory.md#groups."]
     if len(run.hosts) == 1:
         lines += ["", "There is no failover, because everything is on one host."]
     lines += ["", f"CA certificate:      {state}/pki/ca.crt"]

@@ -26,11 +26,11 @@
 
 - name: Drain Valkey
   ansible.builtin.include_role: {name: valkey, tasks_from: drain}
-  when: "'valkey' in group_names"
+  when: "'valkey' in group_names and 'valkey' not in topology_idle_stores | default([])"
 
 - name: Drain RabbitMQ
   ansible.builtin.include_role: {name: rabbitmq, tasks_from: drain}
-  when: "'rabbitmq' in group_names"
+  when: "'rabbitmq' in group_names and 'rabbitmq' not in topology_idle_stores | default([])"
 
 - name: Drain the buckets
   ansible.builtin.include_role: {name: swift, tasks_from: drain}

@@ -10,11 +10,11 @@
 
 - name: Resume Valkey
   ansible.builtin.include_role: {name: valkey, tasks_from: resume}
-  when: "'valkey' in group_names"
+  when: "'valkey' in group_names and 'valkey' not in topology_idle_stores | default([])"
 
 - name: Resume RabbitMQ
   ansible.builtin.include_role: {name: rabbitmq, tasks_from: resume}
-  when: "'rabbitmq' in group_names"
+  when: "'rabbitmq' in group_names and 'rabbitmq' not in topology_idle_stores | default([])"
 
 - name: Resume the services
   ansible.builtin.include_role: {name: host_proxy, tasks_from: resume}

@@ -10,11 +10,11 @@
 
 - name: Check Valkey
   ansible.builtin.include_role: {name: valkey, tasks_from: whole}
-  when: "'valkey' in group_names"
+  when: "'valkey' in group_names and 'valkey' not in topology_idle_stores | default([])"
 
 - name: Check RabbitMQ
   ansible.builtin.include_role: {name: rabbitmq, tasks_from: whole}
-  when: "'rabbitmq' in group_names"
+  when: "'rabbitmq' in group_names and 'rabbitmq' not in topology_idle_stores | default([])"
 
 - name: Check the services
   ansible.builtin.include_role: {name: service, tasks_from: whole}

@@ -28,7 +28,9 @@ def empty() -> Iterator[sites.Site]:
     (folder / "files").mkdir()
     try:
         (folder / "files/mine.yml").write_text(json.dumps({"groups": [{"name": "mine", "rules": [RULE]}]}))
-        (folder / "all/test.yml").write_text(json.dumps({"sample_shop_enabled": False, "prometheus_rule_files": rules}))
+        # All stores run, so that the tests can look into them.
+        variables = {"sample_shop_enabled": False, "prometheus_rule_files": rules, "topology_unused_stores": []}
+        (folder / "all/test.yml").write_text(json.dumps(variables))
         freehold("secrets")
         Vault("lab").change(dict.fromkeys(specs.secrets().keys() - specs.secrets(with_sample=False), ""))
         assert "Your site:" in freehold("up", seconds=2400)

@@ -66,7 +66,8 @@ __backup_rabbitmq:
   urls: >-
     {{ groups['rabbitmq'] | default([]) | difference(groups['fleet_added'] | default([])) | sort
        | map('extract', topology_addresses)
-       | map('regex_replace', '^(.+)$', 'https://\1:' ~ topology_ports.rabbitmq_management ~ '/api/definitions') }}
+       | map('regex_replace', '^(.+)$', 'https://\1:' ~ topology_ports.rabbitmq_management ~ '/api/definitions')
+       if 'rabbitmq' not in topology_idle_stores else [] }}
   password: "{{ rabbitmq_admin_password | default('') }}"
 
 __backup_module_files: >-

@@ -165,7 +165,7 @@ __prometheus_valkey_figures:
   - uptime_in_seconds
 __prometheus_valkey_instances: >-
   {%- set found = [] -%}
-  {%- for host in groups['valkey'] | default([]) | sort -%}
+  {%- for host in groups['valkey'] | default([]) | sort if 'valkey' not in topology_idle_stores -%}
   {%- for cluster, port in {'sessions': topology_ports.valkey_sessions,
                             'cache': topology_ports.valkey_cache}.items() -%}
   {%- for number in range(2) -%}

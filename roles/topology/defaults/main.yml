@@ -346,6 +346,13 @@ topology_needs: >-
   {{ services | freehold.platform.with_compose(topology_compose_services, topology_application)
      | freehold.platform.numbered(topology_state_dir)
      | freehold.platform.all_needs(topology_url, external) }}
+# Stores that have hosts, but no use in the inventory.
+topology_unused_stores: >-
+  {{ topology_services
+     | freehold.platform.unused_stores(topology_published, groups, hostvars, topology_application) }}
+# Stores that are not started, because nothing has used them yet. tasks/idle_stores.yml finds them.
+topology_idle_stores: []
+
 # The Valkeys that services have for themselves, and the hosts that each have a copy of all of them.
 topology_own_valkeys: "{{ topology_needs | freehold.platform.own_valkeys(topology_ports) }}"
 topology_valkey_hosts: >-

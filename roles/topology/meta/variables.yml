@@ -836,6 +836,19 @@ argument_specs:
         type: list
         elements: dict
         default: "{{ topology_needs | freehold.platform.own_valkeys(topology_ports) }}"
+      topology_unused_stores:
+        description: Stores that have hosts, but no use in the inventory. Set it to C([]) to start them anyway.
+        type: list
+        elements: dict
+        default: >-
+          {{ topology_services
+             | freehold.platform.unused_stores(topology_published, groups, hostvars, topology_application) }}
+      topology_idle_stores:
+        description: >-
+          Stores that are not started, because nothing has used them yet. The playbooks compute it. Do not set it.
+        type: list
+        elements: str
+        default: []
       topology_valkey_hosts:
         description: >-
           Hosts that each have a copy of these Valkeys. The default is the group C(valkey) without the tier C(shard).

@@ -1,10 +1,10 @@
 ---
 # Golden images are built with this file alone, so it must not need other hosts or secrets.
-- name: Keep the package's own single instance from starting
-  ansible.builtin.file:
-    src: /dev/null
-    dest: /etc/systemd/system/valkey-server.service
-    state: link
+- name: Keep the package's own single instance from starting, and the exporter until Valkey is configured
+  freehold.platform.config_files:
+    files:
+      - {link: /dev/null, dest: /etc/systemd/system/valkey-server.service}
+      - {src: exporter-condition.conf.j2, dest: /etc/systemd/system/prometheus-redis-exporter.service.d/condition.conf}
 
 - name: Install Valkey
   freehold.platform.packages:
