@@ -2,12 +2,12 @@
 
 import argparse
 import asyncio
+import gc
 import signal
 import sys
 from collections.abc import Callable
 
 from orders.operations.errors import CommandError
-from orders.operations.migrations import MigrationError, migrate
 from orders.settings import Settings, SettingsError
 from orders.telemetry.logs import log_config, set_up_logs
 
@@ -29,6 +29,8 @@ def _serve(settings: Settings, _arguments: argparse.Namespace) -> None:
     settings.browsers()
     settings.traces()
     settings.webhooks()
+    # The worker is a fork. If its garbage collector visited the inherited objects, the kernel would copy their pages.
+    gc.freeze()
     Granian(
         "orders.asgi:create_app",
         factory=True,
@@ -54,6 +56,8 @@ def _work(settings: Settings, _arguments: argparse.Namespace) -> None:
 
 
 def _migrate(settings: Settings, _arguments: argparse.Namespace) -> None:
+    from orders.operations.migrations import migrate  # noqa: PLC0415
+
     for name in migrate(settings):
         print(f"applied {name}")
 
@@ -186,6 +190,6 @@ def main() -> None:
         settings = Settings.from_environment()
         set_up_logs(settings.log_level)
         arguments.run(settings, arguments)
-    except (SettingsError, MigrationError, CommandError) as error:
+    except (SettingsError, CommandError) as error:
         print(f"orders: {error}", file=sys.stderr)
         sys.exit(2)

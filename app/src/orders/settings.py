@@ -11,7 +11,6 @@ from typing import Annotated, Literal, NamedTuple, Self
 from urllib.parse import urlsplit
 
 import msgspec
-from psycopg.conninfo import make_conninfo
 
 KEY_LENGTH = 32
 RETRY_STEPS = 5  # the queues webhook-retry-1 to webhook-retry-5
@@ -319,6 +318,8 @@ class Settings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         Raises:
             SettingsError: the secret cannot be read.
         """
+        from psycopg.conninfo import make_conninfo  # noqa: PLC0415  (Granian's main process would keep a copy)
+
         changed: dict[str, str | int | None] = {"user": user} if user else {}
         return make_conninfo(
             url,

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 import psycopg
 
+from orders.operations.errors import CommandError
 from orders.settings import Settings
 
 FOLDER = Path(__file__).parents[3] / "migrations"
@@ -24,7 +25,7 @@ CREATE TABLE IF NOT EXISTS schema_migration (
 """
 
 
-class MigrationError(Exception):
+class MigrationError(CommandError):
     """The files do not match the migrations that were applied."""
 
 
