@@ -1,10 +1,7 @@
 ---
-- name: Start and enable PgBouncer
+# With --check, a new host has no exporter and no check to start yet.
+- name: Start and enable PgBouncer, its exporter and its check
   freehold.platform.units:
-    names: [pgbouncer]
-
-# With --check, a new host has no service to start yet.
-- name: Start and enable the exporter and the check of PgBouncer
-  freehold.platform.units:
-    names: "{{ __pgbouncer_watchers }}"
-  when: not (ansible_check_mode and __pgbouncer_watcher_files is changed)
+    names: >-
+      {{ ['pgbouncer']
+         + ([] if ansible_check_mode and __pgbouncer_watcher_files is changed else __pgbouncer_watchers) }}
