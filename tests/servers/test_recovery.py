@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import io
 import json
-import os
 import re
 import shlex
 import shutil
@@ -18,14 +17,11 @@ import pytest
 import yaml
 
 from freehold.lab import Lab, lab_name
-from freehold.lab import ssh as lab_ssh
 from freehold.lab.hosts import HostSpec
 from freehold.lab.volumes import Volume
-from freehold.parts import PART
+from tests.servers.controller import MEMORY_MB, Controller
 from tests.support import buckets, openbao, watch
-from tests.support.site import ROOT
 
-MEMORY_MB = 4096
 OBJECTS = {"plain.txt": b"plain", "a folder/Größe 1+1 %41?.txt": b"odd", "large": bytes(range(256)) * 40000}
 # As docs/how-to/disaster-recovery.md promises.
 LOST_SECONDS = 60
@@ -54,27 +50,10 @@ KEEP = 'store.set("key", bao.post("/encrypt/keeper", json={"plaintext": "kept"})
 READ = 'print(bao.post("/decrypt/keeper", json={"ciphertext": store.get("key")}).json()["data"]["plaintext"])'
 
 
-class Controller:
-    """A fresh clone, on a machine that can log in to the servers and has nothing else."""
-
-    def __init__(self, lab: Lab, folder: Path) -> None:
-        self.folder, self.clone = folder, folder / "freehold"
-        subprocess.run(["git", "clone", "--quiet", ROOT, self.clone], check=True)
-        self.ssh = shlex.join([*lab_ssh.arguments(lab), "-i", str(lab.key)])
-        of_tests = ("FREEHOLD_LAB", "FREEHOLD_ROOT", "FREEHOLD_INVENTORY", "FREEHOLD_LAYOUT", PART)
-        self._environment = {name: value for name, value in os.environ.items() if name not in of_tests} | {
-            "ANSIBLE_SSH_COMMON_ARGS": self.ssh,
-            "INVENTORY": "production",
-            "ANSIBLE_VAULT_PASSWORD_FILE": str(folder / "password"),
-        }
-        self.run("make venv")
-
-    def run(self, command: str) -> str:
-        done = subprocess.run(
-            ["bash", "-c", command], cwd=self.clone, env=self._environment, capture_output=True, text=True, check=False
-        )
-        assert done.returncode == 0, f"{command}\n{done.stdout[-6000:]}{done.stderr[-6000:]}"
-        return done.stdout
+def new_controller(lab: Lab, folder: Path) -> Controller:
+    made = Controller(lab, folder)
+    made.run("make venv")
+    return made
 
 
 def rent(lab: Lab, name: str, numbers: range, image: str = "base") -> list[HostSpec]:
@@ -116,7 +95,7 @@ def in_service(lab: Lab, server: HostSpec, line: str) -> str:
 def test_the_sheet_and_the_second_place_are_enough(tmp_path: Path) -> None:
     lab = Lab(lab_name())
     lab.prepare()
-    old, servers = Controller(lab, tmp_path / "old"), rent(lab, "old", range(17, 20), image="")
+    old, servers = new_controller(lab, tmp_path / "old"), rent(lab, "old", range(17, 20), image="")
     hosts = ",".join(server.address for server in servers)
     old.run(f".venv/bin/freehold init --hosts {hosts} --user admin --domain none --vip {lab.prefix}.30 --alerts none")
     inventory = old.clone / "inventories/production"
@@ -156,7 +135,7 @@ def test_the_sheet_and_the_second_place_are_enough(tmp_path: Path) -> None:
         list(pool.map(lab.down, [server.name for server in servers]))
     shutil.rmtree(old.folder)
 
-    new, servers = Controller(lab, tmp_path / "new"), rent(lab, "new", range(117, 120))
+    new, servers = new_controller(lab, tmp_path / "new"), rent(lab, "new", range(117, 120))
     hosts, started = ",".join(server.address for server in servers), time.monotonic()
     options = f"--hosts {hosts} --user admin --vip {lab.prefix}.130 --confirm production"
     printed = new.run(f".venv/bin/freehold recover {sheet} {options}")
