@@ -18,8 +18,9 @@ from functools import cache, cached_property, partial
 from pathlib import Path
 from typing import Any
 
-from freehold import changed_images, paths, playbooks, prerequisites, secrets
+from freehold import changed_images, paths, playbooks, prerequisites, secrets, site_name
 from freehold.command import hint
+from freehold.errors import UserError
 from freehold.lab import Lab, lab_name
 from freehold.progress import CommandError, Phase, ahead, console, phase
 from freehold.token import avoids_proxy
@@ -221,6 +222,20 @@ def _healthy(run: Run, current: Phase) -> None:
             return
 
 
+def _prove(run: Run, current: Phase) -> None:
+    """Test the site as users reach it. On new servers, its name often leads to the previous site, or nowhere."""
+    try:
+        (_smoke if run.has_shop else _healthy)(run, current)
+    except CommandError as error:
+        doubt = site_name.doubt(playbooks.variables(run.inventory, "edge", *site_name.VARIABLES))
+        if not doubt:
+            raise
+        raise UserError(
+            f"{error}\n\nEverything is installed, but its test failed. {doubt} Check the DNS record, then run "
+            f"`{hint('up', inventory=run.inventory)}` again. With haproxy_acme, the certificate follows within an hour."
+        ) from error
+
+
 def _prepare(run: Run) -> None:
     run.phase("prerequisites", _prerequisites)
     # The images are built one after the other, because each may ask for the password of sudo.
@@ -293,7 +308,7 @@ def up(inventory: str, *, recover: bool = False) -> None:
     if run.deploys_shop:
         run.phase("deploy", _deploy)
     _deploy_changed(inventory, run.deploys)
-    run.phase("smoke", _smoke if run.has_shop else _healthy)
+    run.phase("smoke", _prove)
     seconds = round(time.time() - started, 1)
     _report(run, seconds)
     _card(run, seconds)
