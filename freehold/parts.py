@@ -65,6 +65,12 @@ def _servers(name: str, current: Phase, path: str = "tests/servers") -> Result:
         return run_checks([pytest(f"part {name}", [path], {**env, PART: name})], current)
 
 
+def _servers_by_dns(current: Phase) -> Result:
+    needed = {"/usr/share/doc/libnss-wrapper": "libnss-wrapper", "curl": "curl"}
+    prerequisites.ensure(needed, current, LOGS / "prerequisites.log")
+    return _servers("servers-dns", current)
+
+
 PARTS: dict[str, Part] = {
     "lint": Part("linters, types, inventories and documents, as in `make test`", testing.lint),
     "system": Part("a new lab, as in `make test`", testing.system),
@@ -170,6 +176,7 @@ PARTS: dict[str, Part] = {
     "servers-habits": Part(
         "three servers with DNS names, odd secrets and a proxy", partial(_servers, "servers-habits")
     ),
+    "servers-dns": Part("three servers with a DNS record each, and public certificates", _servers_by_dns),
     "upgrade": Part("a lab of the first release, upgraded while it is in use", _upgrade),
     "package": Part("a lab that `freehold up` builds after `pip install`", partial(_alone, "package", "tests/package")),
     "idle-stores": Part("stores that start at their first use", partial(_alone, "idle-stores", "tests/package")),

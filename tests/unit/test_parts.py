@@ -90,7 +90,7 @@ def test_every_slow_test_belongs_to_a_part() -> None:
         *("aws-three", "aws-host", "drills-hosts", "hosts-replaced", "crashes", "hangs", "blackouts"),
         *("needs", "daily", "compose", "valkey", "tutorial", "empty", "receipts", "encryption"),
         *("lab", "aws", "watching", "services", "scaling", "hosts", "stores", "tiers", "servers", "upgrade", "package"),
-        *("servers-habits", "idle-stores"),
+        *("servers-habits", "servers-dns", "idle-stores"),
         *("buckets", "backups", "recovery", "drills", "overload", "rotation", "secrets", "postgres", "updates"),
     }
     assert named <= set(parts.PARTS)

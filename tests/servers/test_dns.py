@@ -1,0 +1,113 @@
+"""Servers without a virtual IP: a DNS record for each, and certificates of a public authority that renew themselves."""
+
+from __future__ import annotations
+
+import http.client
+import shlex
+import socket
+import ssl
+from contextlib import ExitStack, closing
+from pathlib import Path
+
+import pytest
+import yaml
+
+from freehold.lab import Lab, lab_name
+from tests.servers.authority import Authority
+from tests.servers.controller import Controller, commands, order_command
+from tests.support import watch
+
+NAME = "shop.example.com"
+SYSTEM_AUTHORITIES = Path("/etc/ssl/certs/ca-certificates.crt")
+# What a server of a provider has without any help: it resolves public names, and trusts public authorities.
+JOIN_INTERNET = """
+    set -e
+    printf %s {records} >> /etc/hosts
+    printf %s {root} > /usr/local/share/ca-certificates/root.crt
+    printf %s {api} > /usr/local/share/ca-certificates/api.crt
+    update-ca-certificates
+"""
+# Only the timer starts the service: it believes that it last did two days ago.
+TWO_DAYS_LATER = """
+    set -e
+    systemctl is-enabled public-certificate.timer
+    systemctl is-active public-certificate.timer
+    systemctl stop public-certificate.timer
+    touch --no-create --date='2 days ago' /var/lib/systemd/timers/stamp-public-certificate.timer
+    mkdir /run/systemd/system/public-certificate.timer.d
+    printf '[Timer]\\nRandomizedDelaySec=0\\n' > /run/systemd/system/public-certificate.timer.d/test.conf
+    systemctl daemon-reload
+    systemctl start public-certificate.timer
+"""
+
+
+def records(addresses: list[str]) -> str:
+    return "".join(f"{address} {NAME}\n" for address in addresses)
+
+
+def connect(address: str, authority: Authority) -> http.client.HTTPConnection:
+    """Return a connection that trusts only the public authority, and that does not open itself again."""
+    line = http.client.HTTPConnection(NAME)
+    line.auto_open = 0
+    context = ssl.create_default_context(cadata=authority.root)
+    line.sock = context.wrap_socket(socket.create_connection((address, 443), 30), server_hostname=NAME)
+    return line
+
+
+def serial(address: str, authority: Authority) -> str:
+    with closing(connect(address, authority)) as line:
+        return str(line.sock.getpeercert()["serialNumber"])
+
+
+def check_renewal(lab: Lab, address: str, authority: Authority) -> None:
+    """Show that the timer brings a new certificate, and that an open connection stays."""
+    old = serial(address, authority)
+    with ExitStack() as stack:
+        line = stack.enter_context(closing(connect(address, authority)))
+        lab.ssh(address, f"sudo sh -c {shlex.quote(TWO_DAYS_LATER)}")
+
+        def complaints() -> list[str]:
+            is_old = serial(address, authority) == old
+            line.request("GET", "/v1/products")
+            answer = line.getresponse()
+            answer.read()
+            assert (answer.status, answer.will_close) == (200, False)
+            return [f"{address} has its first certificate"] if is_old else []
+
+        watch.wait_for(complaints, pause=1)
+
+
+@pytest.mark.slow("15 minutes", "servers-dns")
+@pytest.mark.parametrize("addresses", [3], indirect=True)
+def test_each_server_takes_orders_with_a_public_certificate(addresses: list[str], tmp_path: Path) -> None:
+    lab = Lab(lab_name())
+    authority = Authority(lab, NAME, addresses)
+    known = {"records": records(addresses), "root": f"{authority.root}\n", "api": f"{authority.api_certificate}\n"}
+    script = JOIN_INTERNET.format_map({key: shlex.quote(text) for key, text in known.items()})
+    for address in addresses:
+        lab.ssh(address, f"sudo sh -c {shlex.quote(script)}")
+
+    controller = Controller(lab, tmp_path)
+    controller.describe(addresses, f"--domain {NAME} --vip dns")
+    directory = yaml.safe_dump({"haproxy_acme_directory": authority.directory})
+    (controller.inventory / "group_vars/all/authority.yml").write_text(directory)
+    for command in commands("3. Prepare the controller") + commands("4. Check the servers"):
+        controller.run(command)
+
+    # At first, the controller still finds the name at another site. /etc/hosts of this machine stays as it is.
+    names, trusted = tmp_path / "hosts", tmp_path / "trusted.crt"
+    names.write_text(records([authority.address]))
+    trusted.write_text(f"{SYSTEM_AUTHORITIES.read_text(encoding='utf-8')}\n{authority.root}\n")
+    controller.environment |= {"LD_PRELOAD": "libnss_wrapper.so", "NSS_WRAPPER_HOSTS": str(names)}
+    controller.environment |= dict.fromkeys(("SSL_CERT_FILE", "CURL_CA_BUNDLE"), str(trusted))
+    (install,) = commands("5. Install")
+    refusal = " ".join(controller.run(f"! {install} 2>&1").split())
+    assert f"{NAME} leads to {authority.address}, but the edge is at {', '.join(addresses)}." in refusal
+
+    names.write_text(records(addresses))
+    order = order_command(controller.run(install))
+    assert "--cacert" not in order
+    for address in addresses:
+        assert controller.run(f"{order} --resolve {NAME}:443:{address}") == "202"
+        check_renewal(lab, address, authority)
+    watch.wait_for(controller.problems)
