@@ -9,4 +9,4 @@
 - name: Close the connections of this host's clients
   ansible.builtin.command: runuser --user pgbouncer -- {{ __patroni_close_clients }} on_role_change replica
   changed_when: true
-  when: __patroni_handed_over is changed
+  when: __patroni_handed_over.successor | length > 0
