@@ -10,7 +10,7 @@ import pytest
 from freehold import paths, playbooks
 
 BOTH = ["rabbitmq", "valkey"]
-HOSTS = {"hosts": {"data1": {}}}
+HOSTS: dict[str, object] = {"hosts": {"data1": {}}}
 
 
 @pytest.mark.parametrize(
@@ -29,7 +29,11 @@ HOSTS = {"hosts": {"data1": {}}}
     ],
 )
 def test_any_use_counts(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, variables: dict, groups: dict, unused: list[str]
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    variables: dict[str, object],
+    groups: dict[str, object],
+    unused: list[str],
 ) -> None:
     folder = tmp_path / "inventories/mine"
     folder.mkdir(parents=True)

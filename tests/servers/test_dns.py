@@ -56,7 +56,8 @@ def connect(address: str, authority: Authority) -> http.client.HTTPConnection:
 
 def serial(address: str, authority: Authority) -> str:
     with closing(connect(address, authority)) as line:
-        return str(line.sock.getpeercert()["serialNumber"])
+        assert isinstance(line.sock, ssl.SSLSocket)
+        return str((line.sock.getpeercert() or {})["serialNumber"])
 
 
 def check_renewal(lab: Lab, address: str, authority: Authority) -> None:

@@ -27,7 +27,6 @@ STORES = {
 }
 
 
-@accept_lazy_markers
 def unused_stores(
     services: Sequence[Mapping[str, Any]],
     published: Mapping[str, Any],
@@ -58,4 +57,4 @@ class FilterModule:
 
     def filters(self) -> dict[str, Callable[..., object]]:
         """Return the filters by name."""
-        return {"unused_stores": unused_stores}
+        return {"unused_stores": accept_lazy_markers(unused_stores)}
