@@ -50,10 +50,11 @@ __haproxy_stream_timeout_ms: 60000
 # Maximum number of streams on a host. They stay open for hours, so many of them do not mean that a host is slow.
 __haproxy_streams_per_host: 2000
 
-# A route with several retries gives new requests one long attempt instead, once it has more open requests than arrive
-# during one attempt, plus this number.
-__haproxy_under_way: 20
-# With fewer open requests, its attempts are longer for up to this many seconds after a late response.
+# The backlog of a route with several retries is its open requests, less those that arrive during one attempt. Above
+# these numbers, new requests get longer attempts, or a single long one. A request keeps the attempts that it began with,
+# so the first number limits how many requests go on repeating themselves on hosts that are already too busy.
+__haproxy_backlog: {longer_attempts: 3, single_attempt: 20}
+# Without a backlog, its attempts are longer for up to this many seconds after a late response.
 __haproxy_slow_seconds: 3
 
 # The canary of each service. A deploy changes this map only in HAProxy's memory. The file stays empty, so a restart of

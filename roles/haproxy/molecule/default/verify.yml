@@ -212,6 +212,17 @@
             haproxy_slow.status != 504 or haproxy_slow.content_type != 'application/problem+json'
             or haproxy_slow.elapsed >= 18
 
+        # The first six or so find no backlog, and time out.
+        - name: Check that only a few orders keep repeating themselves when hosts become slow
+          ansible.builtin.command: >-
+            timeout 60 curl --silent --output /dev/null --write-out 'status %{http_code} ' --parallel
+            --parallel-immediate --cacert {{ topology_ca_file }} --header 'Content-Type: application/json' --data '{}'
+            --header 'Idempotency-Key: {{ haproxy_verify_key }}' --header 'X-Test: app1=slow app2=slow'
+            {{ haproxy_verify_site }}/v1/orders?[1-18]
+          register: haproxy_few
+          changed_when: false
+          failed_when: haproxy_few.stdout.count('status 200') < 10
+
         # The two hosts handle eighty requests at a time, for a second and a half each.
         - name: Check that an order waits for a free connection
           ansible.builtin.command: >-
