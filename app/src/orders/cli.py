@@ -16,6 +16,11 @@ from orders.telemetry.logs import log_config, set_up_logs
 MOST_HEAD_BYTES = 16384
 
 
+def _leave_out_httpx_command() -> None:
+    """Keep httpx from loading its command line, with rich, pygments and click. It works without them."""
+    sys.modules["httpx._main"] = None  # type: ignore[assignment]  # the import then fails
+
+
 def _serve(settings: Settings, _arguments: argparse.Namespace) -> None:
     from granian import Granian  # noqa: PLC0415  (each command imports only what it needs)
     from granian.constants import HTTPModes, Interfaces  # noqa: PLC0415
@@ -189,6 +194,7 @@ def main() -> None:
     try:
         settings = Settings.from_environment()
         set_up_logs(settings.log_level)
+        _leave_out_httpx_command()
         arguments.run(settings, arguments)
     except (SettingsError, CommandError) as error:
         print(f"orders: {error}", file=sys.stderr)
