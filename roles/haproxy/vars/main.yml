@@ -51,7 +51,7 @@ __haproxy_stream_timeout_ms: 60000
 __haproxy_streams_per_host: 2000
 
 # The backlog of a route with several retries is its open requests, less those that arrive during one attempt. Above
-# these numbers, new requests get longer attempts, or a single long one. A request keeps the attempts that it began with,
+# these numbers, new requests get longer attempts, or a single long one. A request keeps the attempts it began with,
 # so the first number limits how many requests go on repeating themselves on hosts that are already too busy.
 __haproxy_backlog: {longer_attempts: 3, single_attempt: 20}
 # Without a backlog, its attempts are longer for up to this many seconds after a late response.
