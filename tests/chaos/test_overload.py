@@ -13,25 +13,32 @@ from tests.support.site import Site
 
 RATE, CALM_SECONDS, BUSY_SECONDS = 50, 10, 60
 SHORT_ATTEMPT_MS = 300
-# On each host. The CPU weight is that of as many services.
-BUSY_PROGRAMS = 4
-BUSY = (
-    f"sudo systemd-run --quiet --collect --property=RuntimeMaxSec={BUSY_SECONDS} "
-    f"--property=CPUWeight={100 * BUSY_PROGRAMS} "
-    f"sh -c 'for _ in $(seq {BUSY_PROGRAMS}); do sha256sum /dev/zero & done; wait'"
-)
+# On each host. A fast machine needs more of them before orders become slow.
+BUSY_PROGRAMS = (4, 8, 16, 32)
 
 
-@pytest.mark.slow("two minutes", "overload")
+def busy(programs: int) -> str:
+    """Return the command that starts busy programs, with the CPU weight of as many services."""
+    return (
+        f"sudo systemd-run --quiet --collect --property=RuntimeMaxSec={BUSY_SECONDS} "
+        f"--property=CPUWeight={100 * programs} "
+        f"sh -c 'for _ in $(seq {programs}); do sha256sum /dev/zero & done; wait'"
+    )
+
+
+@pytest.mark.slow("two to six minutes", "overload")
 @pytest.mark.usefixtures("shelves")
 def test_slow_hosts_fail_no_order(site: Site) -> None:
-    load = Load(site, SKUS, rate=RATE, name="overload")
-    with load.running():
-        time.sleep(CALM_SECONDS)
-        assert set(site.ask_all(site.addresses, BUSY).values()) == {""}
-        time.sleep(BUSY_SECONDS + CALM_SECONDS)
-    print(f"{len(load.attempts)} orders, median {load.quantile_ms(0.5)} ms, p99 {load.quantile_ms(0.99)} ms")
-    assert not load.failed, load.complaint()
-    assert ledger.check(site, load.accepted).faults == []
-    if load.quantile_ms(0.9) < SHORT_ATTEMPT_MS:
-        pytest.skip("this machine is too fast: the busy programs did not make orders slow")
+    for programs in BUSY_PROGRAMS:
+        load = Load(site, SKUS, rate=RATE, name="overload")
+        with load.running():
+            time.sleep(CALM_SECONDS)
+            assert set(site.ask_all(site.addresses, busy(programs)).values()) == {""}
+            time.sleep(BUSY_SECONDS + CALM_SECONDS)
+        times = ", ".join(f"p{percent} {load.quantile_ms(percent / 100)} ms" for percent in (50, 90, 99))
+        print(f"{programs} busy programs on each host: {len(load.attempts)} orders, {times}")
+        assert not load.failed, load.complaint()
+        assert ledger.check(site, load.accepted).faults == []
+        if load.quantile_ms(0.9) >= SHORT_ATTEMPT_MS:
+            return
+    pytest.fail("the busy programs did not make orders slow, so this test shows nothing")
