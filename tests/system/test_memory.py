@@ -29,8 +29,9 @@ def test_monitoring_is_ended_before_services_and_those_before_stores_and_logins(
 
     services = scores("app", "[^ ]*python3 -P /opt/orders/bin/orders (serve|worker)")
     assert min(services) > max(scores("rabbitmq", "[^ ]*beam.smp .* rabbit boot") + scores("identity", "java "))
-    # Each of these is optional, so systemd says how many must be found.
-    states = site.ask(site.groups["ops"][0], "systemctl is-active grafana jaeger victorialogs || true").split()
-    monitoring = scores("ops", "/opt/(grafana|jaeger|victorialogs)")
-    assert len(monitoring) >= states.count("active")
-    assert all(score > max(services) for score in monitoring)
+    for name in ("grafana", "jaeger", "victorialogs"):
+        monitoring = scores("ops", f"/opt/{name}")
+        # Each of these is optional, so systemd says whether it must be found.
+        state = site.ask(site.groups["ops"][0], f"systemctl is-active {name} || true").strip()
+        assert monitoring or state != "active", f"{name} runs, but not from /opt/{name}"
+        assert all(score > max(services) for score in monitoring), name
