@@ -41,4 +41,4 @@ def test_slow_hosts_fail_no_order(site: Site) -> None:
         assert ledger.check(site, load.accepted).faults == []
         if load.quantile_ms(0.9) >= SHORT_ATTEMPT_MS:
             return
-    pytest.fail("the busy programs did not make orders slow, so this test shows nothing")
+    pytest.fail("the busy programs did not make orders slow on this machine: add a larger number to BUSY_PROGRAMS")
