@@ -1,0 +1,81 @@
+"""The forms that a single value can have: how it is read, and what users are told when it is wrong."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Mapping
+from typing import Any
+
+import msgspec
+
+
+class Form(msgspec.Struct, frozen=True, eq=False):
+    """`read` returns the typed value, or raises ValueError or TypeError. `right` completes "KEY must be ..."."""
+
+    read: Callable[[Any], Any]
+    right: str
+    # What a JSON Schema can say about it, next to its type.
+    schema: Mapping[str, object] = {}
+    # Whether a message may show the wrong value.
+    is_shown: bool = True
+
+
+def text(pattern: str, right: str) -> Form:
+    """Return the form of a text that matches a pattern as a whole. A number counts as its digits."""
+
+    def read(value: object) -> str:
+        if isinstance(value, Mapping | list | bool) or not re.fullmatch(pattern, str(value)):
+            raise ValueError(value)
+        return str(value)
+
+    return Form(read, right)
+
+
+def number(low: int, high: int | None = None, right: str = "") -> Form:
+    """Return the form of a whole number from `low` to `high`, which may be written as a text."""
+
+    def read(value: object) -> int:
+        found = int(text("[0-9]{1,12}", "").read(str(value).strip()))
+        if found < low or (high is not None and found > high):
+            raise ValueError(value)
+        return found
+
+    if high is None:
+        return Form(read, right or f"a number, {low} or more", {"minimum": low})
+    return Form(read, right or f"from {low} to {high}", {"minimum": low, "maximum": high})
+
+
+def choice(*words: str) -> Form:
+    """Return the form of one of these words."""
+    right = f"{', '.join(words[:-1])} or {words[-1]}"
+    return Form(text("|".join(map(re.escape, words)), right).read, right, {"enum": list(words)})
+
+
+def list_of(item: Form, right: str) -> Form:
+    """Return the form of a list that is refused as a whole if one item is wrong."""
+
+    def read(values: object) -> tuple[Any, ...]:
+        if not isinstance(values, list):
+            raise TypeError(values)
+        return tuple(map(item.read, values))
+
+    return Form(read, right)
+
+
+def _switch(value: object) -> bool:
+    """Return a truth value. These are the spellings that Ansible accepts."""
+    word = str(value).strip().lower()
+    if word not in ("true", "yes", "on", "y", "t", "1", "1.0", "false", "no", "off", "n", "f", "0", "0.0"):
+        raise ValueError(value)
+    return word in ("true", "yes", "on", "y", "t", "1", "1.0")
+
+
+def visible(value: object) -> str:
+    """Return a value in one line, with escapes for the characters that a terminal would not show."""
+    return "".join(sign if sign.isprintable() else ascii(sign)[1:-1] for sign in str(value))
+
+
+NAME_PATTERN = "[a-z][a-z0-9-]{0,39}"
+NAME = text(NAME_PATTERN, "at most 40 lowercase letters, digits and hyphens, starting with a letter")
+TEXT = text("(?s).*", "a text")
+SWITCH = Form(_switch, "true or false")
