@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+
 import rich_click as click
 
 from freehold import paths
@@ -27,7 +29,7 @@ INVENTORY = Option(
     ["--inventory"],
     envvar="INVENTORY",
     type=InventoryName("name", _inventories),
-    default="lab",
+    default=os.environ.get("FREEHOLD_INVENTORY") or "lab",
     show_default=True,
     example="production",
     help="Folder in inventories/ that describes the hosts.",

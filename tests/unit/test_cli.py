@@ -127,6 +127,12 @@ def test_only_make_reads_its_variables() -> None:
     assert refusal("ssh", HOST="a/b").startswith("Missing argument HOST.")
 
 
+def test_a_variable_chooses_the_default_inventory() -> None:
+    """The option still wins."""
+    assert "(it is first)" in refusal("validate", FREEHOLD_INVENTORY="first")
+    assert "(it is second)" in refusal("validate --inventory second", FREEHOLD_INVENTORY="first")
+
+
 def test_make_runs_every_command() -> None:
     """The Makefile lists them, but describes none."""
     make = ["make", "--silent", "--eval=show: ; echo $(COMMANDS)", "show"]
