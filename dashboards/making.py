@@ -1,4 +1,4 @@
-"""The generated files: the JSON of the dashboards, the rules of the service levels, and their table in the README."""
+"""The generated files: the JSON of the dashboards, the rules of the service levels, and their table in the manual."""
 
 from __future__ import annotations
 
@@ -35,8 +35,8 @@ BUILT = ROOT / "dashboards" / "build"
 # Dashboards that app/platform.yml installs.
 OF_SAMPLE = ("orders", "slo", "tests")
 RULES = ROOT / "app" / "alerts" / "slo.yml"
-README = ROOT / "README.md"
-BEGIN, END = "<!-- objectives: made by `make dashboards` -->\n", "<!-- end of objectives -->\n"
+PAGE = ROOT / "docs" / "how-to" / "alerts.md"
+BEGIN, END = "<!-- objectives: made by `freehold dashboards` -->\n", "<!-- end of objectives -->\n"
 
 SHEETS: tuple[Callable[[], Dashboard], ...] = (
     overview.dashboard,
@@ -77,22 +77,22 @@ def wanted() -> dict[Path, str]:
     """Return the path and the content of each generated file.
 
     Raises:
-        ValueError: the README has no place for the table.
+        ValueError: the page has no place for the table.
     """
     levels = slo.load()
     files = {
         BUILT / ("sample" if name in OF_SAMPLE else "") / f"{name}.json": text(made) for name, made in sheets().items()
     }
-    readme = README.read_text(encoding="utf-8")
-    if BEGIN not in readme or END not in readme:
+    page = PAGE.read_text(encoding="utf-8")
+    if BEGIN not in page or END not in page:
         raise ValueError(
-            f"{README.name} must have the lines {BEGIN.strip()!r} and {END.strip()!r}, for the table of objectives"
+            f"{PAGE.name} must have the lines {BEGIN.strip()!r} and {END.strip()!r}, for the table of objectives"
         )
-    before, _, rest = readme.partition(BEGIN)
+    before, _, rest = page.partition(BEGIN)
     return {
         **files,
         RULES: slo.rules(levels),
-        README: before + BEGIN + slo.table(levels) + END + rest.partition(END)[2],
+        PAGE: before + BEGIN + slo.table(levels) + END + rest.partition(END)[2],
     }
 
 

@@ -1,4 +1,4 @@
-"""Service levels: the recording rules, the burn-rate alerts and the table in the README, generated from slo.yml."""
+"""Service levels: the recording rules, the burn-rate alerts and the table in the manual, generated from slo.yml."""
 
 from __future__ import annotations
 
@@ -180,7 +180,7 @@ def _alerts(levels: Levels) -> Iterator[str]:
 
 
 def table(levels: Levels) -> str:
-    """Return the table for the README."""
+    """Return the table for the manual."""
     lines = [
         f"| service level | objective, over {levels.days} days | measured |",
         "|---|---|---|",

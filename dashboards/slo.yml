@@ -1,6 +1,6 @@
 ---
 # What users are promised. `make dashboards` generates the rules and alerts in app/alerts/slo.yml, the
-# dashboard SLO and the table in README.md from this file. `events` counts all events, `good` the good ones.
+# dashboard SLO and the table in the manual from this file. `events` counts all events, `good` the good ones.
 days: 30
 # No alert fires for fewer bad events than this in its long window, whatever their share is. At night there are few
 # requests, and a single bad one is already a large share.

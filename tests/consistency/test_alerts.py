@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import subprocess
 from pathlib import Path
 from typing import Any
 
@@ -87,18 +86,3 @@ def test_a_runbook_never_tells_to_delete_data(page: str) -> None:
     """Not even of messages or files that look useless: they may be customers' orders, or the last copy."""
     commands = ["".join(found) for found in COMMAND.findall((RUNBOOKS / page).read_text(encoding="utf-8"))]
     assert [command for command in commands if DESTROYS.search(command)] == []
-
-
-def test_runbooks_name_only_targets_of_the_makefile() -> None:
-    """`make NAME` with a name that exists."""
-    # `-p` prints all rules after variables are replaced, and `-q` runs none.
-    rules = subprocess.run(["make", "-pRrq", "help"], capture_output=True, text=True, check=False, cwd=ROOT).stdout
-    targets = set(re.findall(r"^([a-z-]+):", rules, re.MULTILINE))
-    texts = [path.read_text(encoding="utf-8") for path in RUNBOOKS.glob("*.md")]
-    named = {
-        name
-        for text in texts
-        for found in COMMAND.findall(text)
-        for name in re.findall(r"^make ([a-z-]+)", "".join(found))
-    }
-    assert named - targets == set()

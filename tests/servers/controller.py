@@ -17,20 +17,21 @@ from freehold.parts import PART
 from tests.support.site import ROOT
 
 PAGE = ROOT / "docs/how-to/existing-servers.md"
+INSTALL = ROOT / "docs/how-to/install.md"
 EXAMPLES = "203.0.113.17,203.0.113.18,203.0.113.19"
 MEMORY_MB = 4096
 
 
-def commands(heading: str) -> list[str]:
-    """Return the commands below a heading of the page."""
-    text = PAGE.read_text(encoding="utf-8").partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+def commands(heading: str, page: Path = PAGE) -> list[str]:
+    """Return the commands below a heading of a page."""
+    text = page.read_text(encoding="utf-8").partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
     found = re.findall(r"^    (\S.*)$", text, re.MULTILINE)
     assert found, heading
     return found
 
 
 def order_command(printed: str) -> str:
-    """Return the order that `make up` has suggested, as a command that prints only the status."""
+    """Return the order that `freehold up` has suggested, as a command that prints only the status."""
     order = next(line for line in printed.splitlines() if line.strip().startswith("curl "))
     return f"{order} --silent --output /dev/null --write-out '%{{http_code}}'"
 
@@ -46,9 +47,12 @@ class Controller:
         of_tests = ("FREEHOLD_LAB", "FREEHOLD_ROOT", "FREEHOLD_INVENTORY", "FREEHOLD_LAYOUT", PART)
         self.environment = {name: value for name, value in os.environ.items() if name not in of_tests} | {
             "ANSIBLE_SSH_COMMON_ARGS": self.ssh,
-            "INVENTORY": "production",
+            "FREEHOLD_INVENTORY": "production",
+            "PYTHONDONTWRITEBYTECODE": "",  # or each process of Ansible compiles its modules again
+            "PATH": f"{self.clone / '.venv/bin'}:{os.environ['PATH']}",
             "ANSIBLE_VAULT_PASSWORD_FILE": str(folder / "password"),
         }
+        self.run(*commands("In a clone", INSTALL))
 
     def run(self, command: str) -> str:
         done = subprocess.run(
@@ -68,10 +72,10 @@ class Controller:
         # The servers share the memory of this machine, and each sees all of it.
         hosts = self.inventory / "hosts.yml"
         hosts.write_text(re.sub(r"memory_mb: \d+", f"memory_mb: {MEMORY_MB}", hosts.read_text()))
-        # `make up` also logs in to the hosts without Ansible.
+        # `freehold up` also logs in to the hosts without Ansible.
         (self.inventory / "group_vars/all/ssh.yml").write_text(yaml.safe_dump({"ansible_ssh_common_args": self.ssh}))
 
     def problems(self) -> list[str]:
         """Return what `freehold status` finds wrong."""
-        printed = self.run(".venv/bin/freehold status --json --inventory production || test $? = 1")
+        printed = self.run("freehold status --json || test $? = 1")
         return list(json.loads(printed)["problems"])

@@ -50,12 +50,6 @@ KEEP = 'store.set("key", bao.post("/encrypt/keeper", json={"plaintext": "kept"})
 READ = 'print(bao.post("/decrypt/keeper", json={"ciphertext": store.get("key")}).json()["data"]["plaintext"])'
 
 
-def new_controller(lab: Lab, folder: Path) -> Controller:
-    made = Controller(lab, folder)
-    made.run("make venv")
-    return made
-
-
 def describe(controller: Controller, servers: list[HostSpec], floating: str, claim: Path) -> None:
     """Write the inventory. The public network is a bridge, so the program that moves the address has nothing to do."""
     claim.write_text("#!/bin/sh\n")
@@ -93,7 +87,7 @@ def in_service(lab: Lab, server: HostSpec, line: str) -> str:
 @pytest.mark.slow("twenty minutes", "recovery")
 def test_the_sheet_and_the_second_place_are_enough(provider: Provider, tmp_path: Path) -> None:
     lab = provider.lab
-    old, servers = new_controller(lab, tmp_path / "old"), provider.rent(range(17, 20), "old", image="")
+    old, servers = Controller(lab, tmp_path / "old"), provider.rent(range(17, 20), "old", image="")
     describe(old, servers, f"{lab.prefix}.30", tmp_path / "claim")
     inventory = old.inventory
     more = {"ansible_ssh_common_args": old.ssh, "backup_offsite": second_place(lab, old.folder / "key")}
@@ -130,7 +124,7 @@ def test_the_sheet_and_the_second_place_are_enough(provider: Provider, tmp_path:
         list(pool.map(lab.down, [server.name for server in servers]))
     shutil.rmtree(old.folder)
 
-    new, servers = new_controller(lab, tmp_path / "new"), provider.rent(range(117, 120), "new")
+    new, servers = Controller(lab, tmp_path / "new"), provider.rent(range(117, 120), "new")
     hosts, started = ",".join(server.address for server in servers), time.monotonic()
     options = f"--hosts {hosts} --user admin --vip {lab.prefix}.130 --confirm production"
     printed = new.run(f".venv/bin/freehold recover {sheet} {options}")

@@ -14,9 +14,10 @@ import pytest
 import yaml
 
 from tests.servers import s3_storage
+from tests.servers.controller import Controller
 from tests.servers.provider import Provider
 from tests.servers.s3_storage import BUCKET, HOSTS
-from tests.servers.test_recovery import KEEP, READ, SERVICE, describe, in_service, new_controller, stored
+from tests.servers.test_recovery import KEEP, READ, SERVICE, describe, in_service, stored
 from tests.support import buckets, openbao
 
 NEW_KEY = f"{HOSTS}-new"
@@ -25,7 +26,7 @@ NEW_KEY = f"{HOSTS}-new"
 @pytest.mark.slow("twenty minutes", "recovery")
 def test_a_platform_comes_back_as_it_was_before_its_backups_were_ruined(provider: Provider, tmp_path: Path) -> None:
     lab = provider.lab
-    old, servers = new_controller(lab, tmp_path / "old"), provider.rent(range(17, 20), "old", image="")
+    old, servers = Controller(lab, tmp_path / "old"), provider.rent(range(17, 20), "old", image="")
     with s3_storage.serving(tmp_path, f"{lab.prefix}.1") as storage:
         storage.owner.create_bucket(Bucket=BUCKET)
         storage.set_versioning("Enabled")
@@ -58,7 +59,7 @@ def test_a_platform_comes_back_as_it_was_before_its_backups_were_ruined(provider
             list(pool.map(lab.down, [server.name for server in servers]))
         shutil.rmtree(old.folder)
 
-        new, servers = new_controller(lab, tmp_path / "new"), provider.rent(range(117, 120), "new")
+        new, servers = Controller(lab, tmp_path / "new"), provider.rent(range(117, 120), "new")
         storage.ruin()
         versions = storage.versions()
         sheet.write_text(sheet.read_text().replace(HOSTS, NEW_KEY))

@@ -1,4 +1,4 @@
-"""The steps under "Look here" of the runbooks work as they are written, for the user of `make ssh`.
+"""The steps under "Look here" of the runbooks work as they are written, for the user of `freehold ssh`.
 
 They only read. The lab is healthy, so this does not show that their output helps during a fault.
 """
@@ -25,7 +25,7 @@ ON_HOST = re.compile(
     r"(sudo|journalctl|systemctl (status|list-units)|systemd-cgtop|curl|df|du|echo|etcdctl|openssl"
     r"|ping|timeout|rabbitmq\S+|/usr/\S+|HOME=\S+) (?!systemctl start|ping$)"
 )
-ON_CONTROLLER = re.compile(r"make (status|backups|history|logs .*(TEXT|HOST|SINCE)=|orders .*list)")
+ON_CONTROLLER = re.compile(r"freehold (status|backups|history|logs .*--(text|host|since) |orders .*list)")
 METRIC = re.compile(r"\b(?:orders|freehold|redis|otelcol)[_:][\w:]+")
 # These also fail if nothing is wrong: no line matches, or a unit waits for its timer.
 HARMLESS = {r"journalctl .*-g ": 1, r"systemctl status ": 3}
@@ -42,7 +42,7 @@ def filled(site: Site, command: str) -> str:
         "PEER": site.groups["rabbitmq"][-1],
         "UNIT": "host-proxy",
     }
-    return re.sub(rf"\b({'|'.join(examples)})\b(?!=)", lambda found: examples[found[1]], command)
+    return re.sub(rf"\b({'|'.join(examples)})\b", lambda found: examples[found[1]], command)
 
 
 @pytest.mark.parametrize("command", [code for code in LOOKS if ON_HOST.match(code)])
@@ -71,7 +71,7 @@ def test_a_command_works_on_a_host(site: Site, command: str) -> None:
 
 @pytest.mark.parametrize("command", [code for code in LOOKS if ON_CONTROLLER.match(code)])
 def test_a_command_works_on_the_controller(site: Site, command: str) -> None:
-    shell = ["sh", "-c", filled(site, command)]
+    shell = ["sh", "-c", f".venv/bin/{filled(site, command)}"]
     done = subprocess.run(shell, capture_output=True, text=True, check=False, cwd=ROOT, timeout=PATIENCE_SECONDS)
     assert done.returncode == 0, done.stdout + done.stderr
 
@@ -96,7 +96,7 @@ def test_the_units_exist(site: Site) -> None:
     text = filled(site, "\n".join(LOOKS + runbooks.code("Do this")))
     lists = re.findall(r"journalctl (?:-u |--unit=)(\S+)|systemctl (?:status|start|stop|restart) (.+)", text)
     named = {word.strip("'") for found in lists for word in " ".join(found).split()}
-    named |= set(re.findall(r"make logs SERVICE=(?!orders)([a-z-]+)", text))
+    named |= set(re.findall(r"freehold logs (?!orders)([a-z][a-z-]*)", text))
     table = runbooks.units_of_jobs()
     named |= {filled(site, table.get(job, job)) for job in watch.ask(site, "label/job/values")}
     listed = "\n".join(site.ask(host, "systemctl list-unit-files --no-legend") for host in site.addresses)

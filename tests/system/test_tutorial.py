@@ -27,8 +27,8 @@ def block(step: int) -> str:
 
 
 def commands(step: int) -> list[str]:
-    """Return the commands of a step: indented lines, and those of make in its sentences."""
-    return ["".join(one) for one in re.findall(r"(?m)^    (\S.*)$|`(make [^`]+)`", BLOCK.sub("", STEPS[step]))]
+    """Return the commands of a step: indented lines, and those of freehold in its sentences."""
+    return ["".join(one) for one in re.findall(r"(?m)^    (\S.*)$|`(freehold [^`]+)`", BLOCK.sub("", STEPS[step]))]
 
 
 def run(command: str, cwd: Path = ROOT, stdin: str = "") -> str:
@@ -44,8 +44,8 @@ def folder(site: Site, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Itera
     base, archive = block(1).split()[1], tmp_path / "base.tar"
     assert not ENTRY.exists()
     images.variant(site.lab.state / "artifacts/orders.tar", archive, "base", User="0")
-    for name in ("MAKEFLAGS", "MAKELEVEL"):
-        monkeypatch.delenv(name, raising=False)
+    monkeypatch.setenv("PATH", str(ROOT / ".venv/bin"), prepend=":")
+    monkeypatch.delenv("PYTHONDONTWRITEBYTECODE", raising=False)
     with base_images.served({base: archive}, tmp_path) as settings:
         monkeypatch.setenv("CONTAINERS_REGISTRIES_CONF", str(settings))
         (tmp_path / "hello").mkdir()
@@ -73,7 +73,7 @@ def test_from_nothing_to_a_public_address_with_a_database(site: Site, folder: Pa
     build("Hello again!")
     _, history = (run(here(command)) for command in commands(4))
     assert run(commands(3)[1]) == "Hello again!\n"
-    (back,) = re.findall(r"make deploy .*", history)
+    (back,) = re.findall(r"freehold deploy .*", history)
     run(back)
 
     ENTRY.write_text(here(block(2)) + block(5), "utf-8")
@@ -91,5 +91,5 @@ def test_from_nothing_to_a_public_address_with_a_database(site: Site, folder: Pa
     with people.browser(site) as browser:
         assert browser.get("/hello/").status_code == HTTPStatus.NOT_FOUND
     assert site.sql("TABLE visit", "hello") == [["from the container"]]
-    run(f"{remove} CONFIRM=lab")
+    run(f"{remove} --confirm lab")
     assert ["hello"] not in site.sql("SELECT datname FROM pg_database")

@@ -9,7 +9,7 @@ argument_specs:
         Alertmanagers.
     options:
       alertmanager_receivers:
-        description: Receivers of alerts. If the list is empty, nobody is notified, and C(make status) warns about it.
+        description: Receivers of alerts. If the list is empty, nobody is notified, and C(freehold status) warns.
         type: list
         elements: dict
         default: []

@@ -6,7 +6,7 @@ argument_specs:
       - Prometheus calculates how many replicas and hosts the policies need (C(scaling) of an entry of C(services),
         C(topology_host_scaling) and C(topology_replica_scaling)). Every two seconds, the autoscaler compares that with
         the record in etcd and writes the difference there.
-      - App hosts read the record and start or stop replicas. C(make autoscale) reads it and adds or removes hosts.
+      - App hosts read the record and start or stop replicas. C(freehold autoscale) reads it and adds or removes hosts.
       - Only one autoscaler is active at a time.
       - If Prometheus has no result from the last ten seconds, or etcd does not answer, the numbers stay as they are.
       - Needs the host proxy on its hosts, through which Prometheus scrapes its metrics.

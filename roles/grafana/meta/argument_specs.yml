@@ -6,7 +6,7 @@ argument_specs:
       - Shows the dashboards of dashboards/build, with the metrics, logs and traces of the Prometheus, VictoriaLogs and
         Jaeger on its own host.
       - Users open C(/grafana/) at the edge and log in through Keycloak. They must be in C(topology_operators).
-      - Optional. If no source provides the program (freehold/artifacts.py), this role does nothing, and C(make status)
+      - Optional. If no source provides the program, this role does nothing, and C(freehold status)
         shows it.
       - The panels with logs need the plugin C(victoriametrics-logs-datasource). If no source provides it, they stay
         empty.

@@ -6,7 +6,7 @@ argument_specs:
       - Accepts OTLP over HTTP and answers Jaeger's query API, both on loopback only. The host proxy accepts traces from
         the host proxies of other hosts.
       - Optional. If no source provides the program (freehold/artifacts.py), this role does nothing, services send no
-        traces, and C(make status) shows it.
+        traces, and C(freehold status) shows it.
       - Needs the host proxy on its hosts.
     options:
       jaeger_retention_hours:

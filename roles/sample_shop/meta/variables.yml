@@ -84,6 +84,6 @@ argument_specs:
         type: str
         no_log: true
       keycloak_smoke_secret:
-        description: Secret of the client C(smoke), with which C(make up) places test orders.
+        description: Secret of the client C(smoke), with which C(freehold up) places test orders.
         type: str
         no_log: true

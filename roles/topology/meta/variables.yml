@@ -103,7 +103,7 @@ argument_specs:
       topology_certificate_ahead_days:
         description: >-
           For how many days a host gets certificates in advance, at most 200 for each service. After that, it needs
-          C(make converge). With 0, only C(make converge) renews certificates.
+          C(freehold converge). With 0, only C(freehold converge) renews certificates.
         type: float
         default: 3650
       topology_tiers:
@@ -245,7 +245,7 @@ argument_specs:
         description: >-
           Ports on which a host presents each certificate of the internal CA, by the name of the certificate. With
           C(postgres:PORT), TLS starts after a request in PostgreSQL's protocol. An alert checks all of these ports.
-          C(make converge) reloads services that still present an older certificate than the one in their file.
+          C(freehold converge) reloads services that still present an older certificate than the one in their file.
         type: dict
         default:
           alertmanager: [9093, 9094]
@@ -875,7 +875,7 @@ argument_specs:
              or groups['valkey'] | default([]) | difference(groups['fleet_added'] | default([])) | sort }}
       topology_host_scaling:
         description: >-
-          Policy for the number of app hosts, which then follows the load. C(make autoscale) adds and removes the hosts.
+          Autoscaling policy for the number of app hosts. C(freehold autoscale) adds and removes the hosts.
           If empty, the number changes only with C(-e app_hosts=NUMBER) of ansible/scale.yml.
         type: dict
         default: {}
@@ -931,7 +931,7 @@ argument_specs:
             options: *host_behaviour
       topology_replica_scaling:
         description: >-
-          Policy for the number of read replicas of PostgreSQL, which then follows the load. C(make autoscale) adds and
+          Autoscaling policy for the number of read replicas of PostgreSQL. C(freehold autoscale) adds and
           removes them. This works only in the lab. If empty, the number changes only with C(-e
           postgres_replicas=NUMBER) of ansible/scale.yml.
         type: dict

@@ -7,7 +7,7 @@ argument_specs:
         and Prometheus servers read, each with its certificate.
       - Runs on the hosts of the inventory group C(loki). Each of them stores all lines, so any one of them is enough.
       - Optional. If no source provides the program (freehold/artifacts.py), this role does nothing, logs stay in the
-        journal of each host, and C(make status) shows it.
+        journal of each host, and C(freehold status) shows it.
       - Replaces Loki. An existing Loki gets no new lines and answers queries on loopback until its last line is older
         than the retention period. Then it is removed with its data.
     options:
