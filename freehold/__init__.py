@@ -1,1 +1,1 @@
-"""The platform's own Python: what Ansible, systemd and the Makefile leave to be said."""
+"""Freehold's command line, and the Python that its Ansible plugins share."""

@@ -15,21 +15,19 @@ from pathlib import Path
 import rich_click as click
 from click.shell_completion import get_completion_class
 
-from freehold import (
-    access_commands,
-    backup_commands,
-    edge_commands,
-    maintenance_commands,
-    paths,
-    secrets_command,
-    service_commands,
-)
-from freehold.command import Command, Commands, hint
+from freehold import paths
+from freehold.commands import access as access_commands
+from freehold.commands import backup as backup_commands
+from freehold.commands import edge as edge_commands
+from freehold.commands import maintenance as maintenance_commands
+from freehold.commands import secrets as secrets_command
+from freehold.commands import service as service_commands
+from freehold.commands.command import Command, Commands, hint
+from freehold.commands.lab import lab
+from freehold.commands.options import ADDRESSES, ANY_INVENTORY, HOST_NAME, INVENTORY, JSON, MAX_LOG_LINES, SINCE, USER
+from freehold.commands.parameters import MAKE, Argument, CommandLine, Number, OneOf, Option, SomeOf, Text
+from freehold.controller.progress import ENDED_STATUS, end_commands, notes
 from freehold.errors import MISUSED, UserError
-from freehold.lab_commands import lab
-from freehold.options import ADDRESSES, ANY_INVENTORY, HOST_NAME, INVENTORY, JSON, MAX_LOG_LINES, SINCE, USER
-from freehold.parameters import MAKE, Argument, CommandLine, Number, OneOf, Option, SomeOf, Text
-from freehold.progress import ENDED_STATUS, end_commands, notes
 
 START, OPERATE, DEVELOP = "Start", "Operate", "Develop"
 SHELLS = ("bash", "fish", "zsh")
@@ -48,19 +46,19 @@ def _layouts() -> dict[str, str]:
 
 
 def _tiers() -> dict[str, str]:
-    from freehold import testing
+    from freehold.dev import testing
 
     return {name: str(tier.__doc__).partition("\n")[0] for name, tier in (testing.TIERS | testing.SLOW).items()}
 
 
 def _parts() -> dict[str, str]:
-    from freehold import parts
+    from freehold.dev import suites
 
-    return {name: part.text for name, part in parts.PARTS.items()}
+    return {name: part.text for name, part in suites.PARTS.items()}
 
 
 def _drills() -> dict[str, str]:
-    from freehold import drills
+    from freehold.dev import drills
 
     return drills.described()
 
@@ -115,7 +113,7 @@ def _init(name: Path | None, *, empty: bool, **given: str | None) -> None:
     With `--hosts`, also write an inventory for your servers, in the new project or in that of the current folder. It
     asks for missing values.
     """
-    from freehold import new_inventory, project, questions
+    from freehold.operations.init import new_inventory, project, questions
 
     if name is None and not given["hosts"]:
         raise click.UsageError("Give the name of a new folder, or --hosts.")
@@ -153,8 +151,8 @@ def _up(inventory: str, layout: str) -> None:
 
     After an interruption, run it again: it continues where it stopped.
     """
-    from freehold import up
     from freehold.lab import layouts
+    from freehold.operations.platform import up
 
     if layout:
         os.environ[layouts.VARIABLE] = layout
@@ -167,7 +165,7 @@ def _prepare(inventory: str) -> None:
 
     Also checks the inventory. Connects to no host.
     """
-    from freehold import up
+    from freehold.operations.platform import up
 
     up.prepare(inventory)
 
@@ -178,7 +176,7 @@ freehold.add_command(secrets_command.COMMAND)
 @freehold.command("validate", panel=START, params=[INVENTORY])
 def _validate(inventory: str) -> None:
     """Check an inventory without connecting to a host."""
-    from freehold import up
+    from freehold.operations.platform import up
 
     up.validate(inventory)
 
@@ -186,7 +184,7 @@ def _validate(inventory: str) -> None:
 @freehold.command("preflight", panel=START, params=[INVENTORY])
 def _preflight(inventory: str) -> None:
     """Check whether the hosts fit the inventory, without changing them."""
-    from freehold import up
+    from freehold.operations.platform import up
 
     up.play(inventory, "preflight")
 
@@ -197,7 +195,7 @@ def _converge(inventory: str) -> None:
 
     Runs the playbooks validate.yml and site.yml, and deploy.yml for each service whose tag you have changed.
     """
-    from freehold import up
+    from freehold.operations.platform import up
 
     up.converge(inventory)
 
@@ -208,7 +206,7 @@ def _down(inventory: str) -> None:
 
     Hosts of other inventories are not removed.
     """
-    from freehold import removal
+    from freehold.operations.platform import removal
 
     removal.remove_lab(inventory)
 
@@ -216,7 +214,7 @@ def _down(inventory: str) -> None:
 @freehold.command("clean", panel=START, params=[INVENTORY])
 def _clean(inventory: str) -> None:
     """Remove the lab and the caches, unless another lab uses them."""
-    from freehold import removal
+    from freehold.operations.platform import removal
 
     removal.remove_lab(inventory)
     removal.remove_caches()
@@ -245,7 +243,7 @@ def _status(inventory: str, service: str, checklist: bool, as_json: bool) -> int
 
     The exit status is 1 if something is wrong, and 3 if no host answers.
     """
-    from freehold import go_live, service_status, status
+    from freehold.operations.monitoring import go_live, service_status, status
 
     if checklist and service:
         raise click.UsageError("--go-live checks the whole platform. Leave out the service.")
@@ -288,7 +286,7 @@ def _logs(*, inventory: str, service: str, host: str, since: str, text: str, lin
 
     Give at least a service, a host or a text.
     """
-    from freehold import logs
+    from freehold.operations.monitoring import logs
 
     if not (service or host or text):
         raise click.UsageError("Give a service, a host or a text.")
@@ -309,7 +307,7 @@ def _ssh(inventory: str, host: str, words: tuple[str, ...]) -> None:
 
     Put options of that command behind `--`. The exit status is the command's, or 255 if the host does not answer.
     """
-    from freehold import remote
+    from freehold.operations.services import remote
 
     remote.log_in(inventory, host, words)
 
@@ -321,9 +319,9 @@ for _added in (*service_commands.COMMANDS, *access_commands.COMMANDS, *edge_comm
 @freehold.command("autoscale", panel=OPERATE, params=[INVENTORY])
 def _autoscale(inventory: str) -> None:
     """Add and remove app hosts and read replicas with the load, until you press Ctrl-C."""
-    from freehold import follow, up
+    from freehold.operations.platform import host_autoscaler, up
 
-    follow.follow(inventory, up.Run(inventory, 0.0).state)
+    host_autoscaler.follow(inventory, up.Run(inventory, 0.0).state)
 
 
 @freehold.command(
@@ -354,7 +352,7 @@ def _orders(inventory: str, host: str, words: tuple[str, ...]) -> int:
 
     Put options of that command behind `--`. The exit status is the command's.
     """
-    from freehold import remote
+    from freehold.operations.services import remote
 
     return remote.orders(inventory, host, words or ("check",))
 
@@ -362,7 +360,7 @@ def _orders(inventory: str, host: str, words: tuple[str, ...]) -> int:
 @freehold.command("token", panel=OPERATE, params=[INVENTORY])
 def _token(inventory: str) -> None:
     """Print an access token that can place orders for five minutes."""
-    from freehold import token
+    from freehold.sample import token
 
     print(token.access_token(inventory))
 
@@ -374,7 +372,7 @@ def _token(inventory: str) -> None:
 )
 def _bucket(inventory: str, name: str) -> None:
     """Print the address and key of a bucket, as variables for the `aws` command and for boto3."""
-    from freehold import buckets
+    from freehold.operations.services import buckets
 
     buckets.show(inventory, name)
 
@@ -415,9 +413,9 @@ def _bucket(inventory: str, name: str) -> None:
 )
 def _cost(inventory: str, requests: float, orders: float, answer_kb: float) -> None:
     """Compare monthly costs: the inventory on EC2, and managed services of AWS. Uses the prices of its region."""
-    from freehold import cost
+    from freehold.cost import comparison
 
-    cost.show(inventory, cost.Load(requests, orders, answer_kb))
+    comparison.show(inventory, comparison.Load(requests, orders, answer_kb))
 
 
 @freehold.command(
@@ -437,7 +435,7 @@ def _cost(inventory: str, requests: float, orders: float, answer_kb: float) -> N
 )
 def _prices(inventory: str | None) -> int:
     """Download the prices of an inventory's region from the AWS price list. They are stored in the cache folder."""
-    from freehold import prices
+    from freehold.cost import prices
 
     region = prices.region_of(inventory) if inventory else prices.DEFAULT_REGION
     return 0 if prices.refresh(region) else 1
@@ -481,7 +479,7 @@ for _added in (*maintenance_commands.COMMANDS, *backup_commands.COMMANDS):
 )
 def _test(tiers: tuple[str, ...], role: str) -> int:
     """Run the tests for every change, in four tiers."""
-    from freehold import testing
+    from freehold.dev import testing
 
     return 0 if testing.run(tiers or testing.TIERS, role) else 1
 
@@ -514,7 +512,7 @@ def _bench(inventory: str, quick: bool, rate: int | None, runs: int, publish: bo
 
     The requests include orders, so use it on a lab.
     """
-    from freehold import testing
+    from freehold.dev import testing
 
     flags = [flag for flag, is_set in (("--quick", quick), ("--publish", publish)) if is_set]
     return testing.bench(inventory, f"--rate={rate or 0}", f"--runs={runs}", *flags)
@@ -535,7 +533,7 @@ def _drill(inventory: str, name: str) -> int:
     It also fails if their 99th percentile reaches 250 ms. A slow machine gets fewer requests. The results are in
     build/drills.json.
     """
-    from freehold import drills
+    from freehold.dev import drills
 
     return drills.run(inventory, name)
 
@@ -558,15 +556,15 @@ def _drill(inventory: str, name: str) -> int:
 )
 def _test_full(part: list[str]) -> int:
     """Run the longer tests, part by part."""
-    from freehold import parts
+    from freehold.dev import suites
 
-    return 0 if parts.run(part or parts.PARTS) else 1
+    return 0 if suites.run(part or suites.PARTS) else 1
 
 
 @freehold.command("docs", panel=DEVELOP, works_on="clone", params=[ANY_INVENTORY])
 def _docs() -> None:
     """Write the READMEs of the roles from their argument specs, and the reference of commands."""
-    from freehold import docs
+    from freehold.dev import docs
 
     for path in docs.write():
         print(paths.short(path))

@@ -8,7 +8,6 @@ from collections.abc import Iterator
 
 import pytest
 
-from freehold import testing
 from freehold.lab import cgroups
 from freehold.locks import locked
 from tests.support import deadline, ledger, speed, watch
@@ -99,7 +98,7 @@ def _borne(site: sites.Site, probes: tuple[float, float], share: float, *, mixed
     """
     skus = ("PROBE-1",)
     ledger.stock_up(site, skus)
-    with locked(testing.LINTING):  # linters would take all idle CPU time
+    with locked(deadline.LINTING):  # linters would take all idle CPU time
         time.sleep(5)
     rest = speed.idle_processors(PROBE_SECONDS)
     taken = []
@@ -114,5 +113,5 @@ def _borne(site: sites.Site, probes: tuple[float, float], share: float, *, mixed
         f"and {most:g} {taken[1]:.2f}: {borne:.0f} are borne"
     )
     if borne < LEAST_RATE:
-        pytest.skip(f"{testing.TOO_BUSY}: it takes {borne:.0f} requests a second, and {LEAST_RATE:.0f} are needed")
+        pytest.skip(f"{deadline.TOO_BUSY}: it takes {borne:.0f} requests a second, and {LEAST_RATE:.0f} are needed")
     return float(round(min(borne, most)))

@@ -8,16 +8,20 @@ from pathlib import Path
 
 import rich_click as click
 
-from freehold import paths, prerequisites, secret_versions, service_secrets, up
-from freehold.command import hint
+from freehold import paths
+from freehold.commands.command import hint
 from freehold.compose import document, images, record, report, volumes
 from freehold.compose.inventory import Inventory
 from freehold.compose.plan import Plan, make
 from freehold.compose.service import Source
 from freehold.compose.stores import TITLES
+from freehold.controller import prerequisites
+from freehold.controller.progress import phase
 from freehold.errors import UserError
 from freehold.locks import locked
-from freehold.progress import phase
+from freehold.operations.platform import up
+from freehold.operations.services import service_secrets
+from freehold.service_data import secret_versions
 
 
 def run(inventory: str, place: Path, *, check: bool, yes: bool) -> int:

@@ -16,8 +16,8 @@ from typing import Any
 from freehold.compose.build_context import files_of_variables
 from freehold.compose.service import Service, Source
 from freehold.compose.settings import SECRET_NAME, SECRET_VALUE
+from freehold.controller.progress import CommandError, Phase
 from freehold.errors import UserError
-from freehold.progress import CommandError, Phase
 
 # Podman gets a build argument with a secret in its own environment. With a name such as PATH or LD_PRELOAD, the file
 # would choose a program that runs on the controller.

@@ -9,9 +9,11 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
-from freehold import paths, playbooks, secret_versions, service_numbers, specs
+from freehold import paths
 from freehold.compose import record
+from freehold.controller import playbooks, specs
 from freehold.errors import UserError
+from freehold.service_data import secret_versions, service_numbers
 
 GRANTS = "service_compose_grants"
 QUOTAS = ("swift_default_quota_mb", "rabbitmq_queue_quota_mb", "rabbitmq_max_queues")

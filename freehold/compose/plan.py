@@ -7,7 +7,6 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from freehold import service_texts
 from freehold.compose import dependencies, entries, images, keys, origin, ports, settings, stores, volumes
 from freehold.compose.document import Document
 from freehold.compose.fields import Fields
@@ -15,6 +14,7 @@ from freehold.compose.grants import Reach
 from freehold.compose.inventory import Inventory
 from freehold.compose.record import Owner
 from freehold.compose.service import Service, slug
+from freehold.service_data import service_texts
 
 NAME = "[a-z][a-z0-9-]{0,39}"
 # The proxies know Keycloak, Grafana and the log search by these names.

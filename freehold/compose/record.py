@@ -11,7 +11,8 @@ from typing import Any
 
 import yaml
 
-from freehold import paths, secrets
+from freehold import paths
+from freehold.controller import secrets
 from freehold.errors import UserError
 
 VARIABLE = "topology_compose_services"

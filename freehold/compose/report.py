@@ -9,7 +9,7 @@ from freehold.compose import uses
 from freehold.compose.inventory import GRANTS
 from freehold.compose.plan import Plan
 from freehold.compose.service import Service
-from freehold.service_texts import values_at, visible
+from freehold.service_data.service_texts import values_at, visible
 
 LIMITS = "Replicas have no capabilities, and write only to /tmp, volumes and `writable` folders."
 GRANT_ADVICE = "If you agree, add these lines to the list in group_vars/all/main.yml of the inventory, or start it:"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
-from freehold.service_texts import values_at
+from freehold.service_data.service_texts import values_at
 
 # The keys whose values are names, with the kind of each.
 KEYS = {

@@ -2,6 +2,7 @@
 
 import sys
 
-from freehold import cli, lab_commands
+from freehold import cli
+from freehold.commands import lab as lab_commands
 
 sys.exit(cli.run(lab_commands.lab))

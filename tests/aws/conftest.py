@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from freehold import playbooks
+from freehold.controller import playbooks
 from tests.aws.amazon import Amazon, complaints
 from tests.aws.modules import IMAGE as IMAGE  # noqa: PLC0414
 from tests.aws.modules import Modules

@@ -13,8 +13,8 @@ from typing import Any
 import pytest
 import yaml
 
-from freehold import playbooks
-from freehold.follow import Group, Step, Wanted, step
+from freehold.controller import playbooks
+from freehold.operations.platform.host_autoscaler import Group, Step, Wanted, step
 from tests.aws.amazon import REGION, Request, complaints
 from tests.aws.conftest import ROOT, Account, tags
 from tests.aws.permissions import denied

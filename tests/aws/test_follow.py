@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from freehold import playbooks
-from freehold.follow import Follower, Group, Wanted
+from freehold.controller import playbooks
+from freehold.operations.platform.host_autoscaler import Follower, Group, Wanted
 from tests.aws.amazon import REGION
 from tests.aws.modules import Modules
 

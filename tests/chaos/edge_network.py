@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 
 import yaml
 
-from freehold import playbooks
+from freehold.controller import playbooks
 from freehold.lab.podman import podman
 from tests.support.site import ROOT
 

@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from freehold.service_volumes import PROGRAM
+from freehold.operations.backup.service_volumes import PROGRAM
 from tests.support import faults, hangs, health, watch
 from tests.support.site import PATIENCE_SECONDS, Site
 

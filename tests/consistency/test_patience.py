@@ -8,7 +8,7 @@ from __future__ import annotations
 import ast
 from pathlib import Path
 
-from freehold.testing import ROOT, tracked
+from freehold.dev.testing import ROOT, tracked
 
 LEAST_SECONDS = 60
 # Which argument is the limit.

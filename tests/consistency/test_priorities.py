@@ -10,7 +10,7 @@ import re
 
 import pytest
 
-from freehold.testing import ROOT, tracked
+from freehold.dev.testing import ROOT, tracked
 
 DEFAULT_WEIGHT = 100
 UNITS = [

@@ -10,7 +10,8 @@ import pytest
 import yaml
 from jinja2 import Environment
 
-from freehold import paths, probe
+from freehold import paths
+from freehold.operations.monitoring import probe
 
 UNIT_FILE = re.compile(r"""src'?: '?([\w.-]+)'?,\s+'?dest'?: '?/etc/systemd/system/([\w@-]+\.service)(\.d/)?""")
 # They listen on no port, and must keep working while an update stops the others.

@@ -9,7 +9,7 @@ import pytest
 import rich_click as click
 
 from freehold.cli import freehold
-from freehold.testing import tracked
+from freehold.dev.testing import tracked
 
 ROOT = Path(__file__).resolve().parents[2]
 PAGES = tracked("*.md")

@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from freehold import docs, specs, variable_docs
+from freehold.controller import specs
+from freehold.dev import docs, variable_docs
 from freehold.errors import UserError
 
 

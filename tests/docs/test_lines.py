@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from freehold.testing import tracked
+from freehold.dev.testing import tracked
 
 ROOT = Path(__file__).resolve().parents[2]
 PAGES = [ROOT / name for name in tracked("*.md")]

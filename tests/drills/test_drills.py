@@ -13,9 +13,11 @@ from pathlib import Path
 
 import pytest
 
-from freehold import controller_state, rotation, up
+from freehold.controller import controller_state
+from freehold.controller.vault import Vault
 from freehold.errors import UserError
-from freehold.vault import Vault
+from freehold.operations.platform import up
+from freehold.operations.security import rotation
 from tests.drills.conftest import SKUS, Drill
 from tests.support import (
     buckets,

@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from freehold.token import trust
+from freehold.sample.token import trust
 from tests.support import health, ledger, watch
 from tests.support.site import Site
 

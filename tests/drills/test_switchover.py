@@ -9,7 +9,7 @@ from contextlib import ExitStack
 import pytest
 import yaml
 
-from freehold import playbooks
+from freehold.controller import playbooks
 from tests.drills.test_drills import LONG_SECONDS, hand_over
 from tests.support import health, people, watch
 from tests.support.commands import freehold

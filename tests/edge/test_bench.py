@@ -8,7 +8,7 @@ from collections.abc import Iterator
 import pytest
 import yaml
 
-from freehold.checks import BUILD
+from freehold.dev.checks import BUILD
 from tests.edge.test_cost import PARTS
 from tests.load.bench import LOW_RATE
 from tests.support.commands import freehold

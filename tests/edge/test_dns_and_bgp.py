@@ -12,7 +12,7 @@ from contextlib import contextmanager
 import httpx
 import pytest
 
-from freehold import playbooks
+from freehold.controller import playbooks
 from tests.edge import router as routers
 from tests.edge.conftest import ANNOUNCED, ROUTER, ZONE
 from tests.edge.router import Router

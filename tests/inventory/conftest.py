@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 import yaml
 
-from freehold import playbooks, specs
+from freehold.controller import playbooks, specs
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 LAB = ROOT / "inventories/lab"

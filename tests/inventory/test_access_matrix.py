@@ -6,7 +6,7 @@ import json
 import subprocess
 import uuid
 
-from freehold import playbooks, specs
+from freehold.controller import playbooks, specs
 from tests.inventory.conftest import ROOT, Inventory
 
 

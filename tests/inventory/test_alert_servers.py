@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from freehold import playbooks
+from freehold.controller import playbooks
 from tests.inventory.conftest import ROOT, Inventory, run_playbook
 from tests.support import plugins
 

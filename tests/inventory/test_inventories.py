@@ -13,8 +13,9 @@ from pathlib import Path
 import pytest
 import yaml
 
-from freehold import specs, up
+from freehold.controller import specs
 from freehold.lab import Lab
+from freehold.operations.platform import up
 from tests.inventory.conftest import ROOT, Inventory, run_playbook, variables
 
 # But for one that asks Amazon which hosts it has: tests/aws.
@@ -196,7 +197,7 @@ def test_the_shops_secrets_are_needed_only_with_the_shop(inventory: Inventory) -
 def test_a_lab_that_lost_its_secrets_gets_no_new_ones(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Its hosts have the old ones, so `make converge` must go on refusing it."""
     (tmp_path / "pki").mkdir()
-    monkeypatch.setattr("freehold.secrets.file", lambda _: tmp_path / "secrets.yml")
+    monkeypatch.setattr("freehold.controller.secrets.file", lambda _: tmp_path / "secrets.yml")
     monkeypatch.setattr(up, "play", lambda *_: None)
     up.validate("lab")
     assert not (tmp_path / "secrets.yml").exists()

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from freehold import playbooks
-from freehold.progress import phase
+from freehold.controller import playbooks
+from freehold.controller.progress import phase
 from tests.inventory.conftest import ROOT, variables
 
 PAGE = ROOT / "docs/reference/memory.md"

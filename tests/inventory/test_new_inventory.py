@@ -9,8 +9,10 @@ from typing import Any
 import pytest
 import yaml
 
-from freehold import new_inventory, paths, playbooks
-from freehold.new_inventory import Wishes
+from freehold import paths
+from freehold.controller import playbooks
+from freehold.operations.init import new_inventory
+from freehold.operations.init.new_inventory import Wishes
 from tests.inventory.conftest import run_playbook, variables
 
 NAME, VIP = "production", "10.1.0.30"

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 import yaml
 
-from freehold import playbooks, specs
+from freehold.controller import playbooks, specs
 from tests.inventory.conftest import ROOT, Inventory
 
 CASES: dict[str, list[dict[str, Any]]] = yaml.safe_load(Path(__file__).with_name("refusals.yml").read_text())

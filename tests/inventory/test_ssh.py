@@ -7,7 +7,7 @@ import os
 import subprocess
 from pathlib import Path
 
-from freehold import playbooks
+from freehold.controller import playbooks
 from tests.inventory.conftest import ROOT, Inventory
 
 

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from freehold import playbooks, state_folders
+from freehold.controller import playbooks, state_folders
 from freehold.lab import lab_name
 from tests.inventory.conftest import ROOT
 

@@ -6,7 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from freehold import paths, playbooks
+from freehold import paths
+from freehold.controller import playbooks
 
 WRITTEN = [
     "true",

@@ -29,7 +29,8 @@ from ansible_collections.freehold.platform.plugins.filter import (
     waf_options,
 )
 
-from freehold import image_names, secrets, service_texts, specs
+from freehold.controller import secrets, specs
+from freehold.service_data import image_names, service_texts
 from tests.inventory.conftest import ROOT, Inventory, run_playbook
 from tests.support.texts import ENDS, ENTRIES, MARK, WHOLE, Place, key_of, places, spoiled
 

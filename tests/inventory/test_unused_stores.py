@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from freehold import paths, playbooks
+from freehold import paths
+from freehold.controller import playbooks
 
 BOTH = ["rabbitmq", "valkey"]
 HOSTS: dict[str, object] = {"hosts": {"data1": {}}}

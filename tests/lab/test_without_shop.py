@@ -8,8 +8,9 @@ from collections.abc import Iterator
 
 import pytest
 
-from freehold import paths, specs
-from freehold.vault import Vault
+from freehold import paths
+from freehold.controller import specs
+from freehold.controller.vault import Vault
 from tests.support import site as sites
 from tests.support import watch
 from tests.support.commands import freehold

@@ -19,11 +19,11 @@ from functools import partial
 from pathlib import Path
 
 from freehold.artifacts import ArtifactError
-from freehold.checks import BUILD
+from freehold.controller.progress import console
+from freehold.dev.checks import BUILD
+from freehold.dev.testing import LAB_INVENTORY
 from freehold.lab import LabError
 from freehold.lab.podman import podman
-from freehold.progress import console
-from freehold.testing import LAB_INVENTORY
 from tests.load import chart, customers, ladder, mix, readme, references, report, vegeta
 from tests.load.ladder import SECONDS
 from tests.load.meter import Json, Meter

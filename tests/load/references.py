@@ -15,9 +15,9 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from freehold.app_image import site_packages
 from freehold.lab import Lab, cgroups, images
 from freehold.lab.podman import podman
+from freehold.sample.app_image import site_packages
 from tests.load import mix
 from tests.load.customers import Signer
 from tests.load.vegeta import Server

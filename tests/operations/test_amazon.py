@@ -17,7 +17,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from freehold import playbooks
+from freehold.controller import playbooks
 from tests.aws.amazon import REGION, Amazon
 from tests.aws.conftest import IMAGE, tags
 from tests.operations.test_hosts import SERVICE, SKUS, first_request

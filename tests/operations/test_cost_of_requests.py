@@ -9,13 +9,12 @@ from pathlib import Path
 
 import pytest
 
-from freehold import testing
 from freehold.locks import locked
 from tests.load import bench, customers, references, vegeta
 from tests.load.meter import Meter
 from tests.load.shop import Shop
 from tests.load.vegeta import Request, Server
-from tests.support import ports, watch
+from tests.support import deadline, ports, watch
 from tests.support.site import Site
 
 # docs/reference/measurements.md has today's number. The rest is room for noise.
@@ -49,7 +48,7 @@ def empty_ms() -> Iterator[Callable[[int], float]]:
 
 def check_cost(site: Site, rate: int, empty_ms: Callable[[int], float]) -> None:
     ratios = []
-    with locked(testing.LINTING), customers.signer(site) as signer:
+    with locked(deadline.LINTING), customers.signer(site) as signer:
         shop = Shop(site, [signer.token() for _ in range(CUSTOMERS)], SECONDS)
         for _ in range(TRIES):
             before, found, after = empty_ms(rate), shop.load(rate, SECONDS), empty_ms(rate)
@@ -73,5 +72,5 @@ def test_a_request_costs_no_more_than_it_used_to(
     except AssertionError:
         # This takes most of a minute, so it is only measured after a failure.
         if (borne := request.getfixturevalue("calm_rate")) < rate:
-            pytest.skip(f"{testing.TOO_BUSY}: it takes {borne:.0f} requests a second, and {rate} are needed")
+            pytest.skip(f"{deadline.TOO_BUSY}: it takes {borne:.0f} requests a second, and {rate} are needed")
         raise

@@ -15,7 +15,7 @@ import httpx
 import pytest
 import yaml
 
-from freehold.fleet import Fleet
+from freehold.controller.fleet import Fleet
 from tests.support import deploys, figures, health, ledger, watch
 from tests.support import site as sites
 from tests.support.orders import Load

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from freehold import paths
-from freehold.testing import tracked
+from freehold.dev.testing import tracked
 
 # Programs of other packages that commands of Freehold start.
 PROGRAMS = ("ansible", "ansible-inventory", "ansible-playbook")

@@ -6,7 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from freehold import lab, paths, project
+from freehold import lab, paths
+from freehold.operations.init import project
 
 
 @pytest.fixture

@@ -19,8 +19,9 @@ import pytest
 import yaml
 from packaging.requirements import Requirement
 
-from freehold import paths, specs
-from freehold.testing import tracked
+from freehold import paths
+from freehold.controller import specs
+from freehold.dev.testing import tracked
 from tests.package.conftest import Installed
 
 RELEASED = paths.HOME / "tests/inventory/released/inventories/example"
@@ -44,6 +45,12 @@ def test_the_wheel_has_every_role_plugin_and_playbook(wheel: Path) -> None:
     assert wanted
     assert {f"{PLATFORM}/{name}" for name in wanted} - names == set()
     assert [name for name in names if "/molecule/" in name or name.endswith((".pyc", "vault.yml"))] == []
+
+
+def test_the_wheel_has_every_module_but_those_for_developers(wheel: Path) -> None:
+    """pyproject.toml lists the packages one by one."""
+    with zipfile.ZipFile(wheel) as archive:
+        assert set(tracked("freehold")) - set(archive.namelist()) == set(tracked("freehold/dev"))
 
 
 def test_ansible_galaxy_builds_the_same_collection(wheel: Path, tmp_path: Path) -> None:
@@ -156,7 +163,7 @@ def test_copied_inventories_may_name_their_plugin_without_its_collection(install
     state.mkdir(parents=True)
     host = {"name": "app9", "zone": "a", "address": "198.51.100.70", "state": "present"}
     (state / "hosts.json").write_text(json.dumps({"app": [host]}), encoding="utf-8")
-    script = "from freehold import playbooks; print(playbooks.variables('released', 'app9', 'address'))"
+    script = "from freehold.controller.playbooks import variables; print(variables('released', 'app9', 'address'))"
     done = installed.run("python", "-c", script, cwd=shop)
     assert done.stdout == "{'app9': {'address': '198.51.100.70'}}\n", done.stderr
 

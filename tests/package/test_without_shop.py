@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from freehold.new_inventory import STORES, WITHOUT_STORES
+from freehold.operations.init.new_inventory import STORES, WITHOUT_STORES
 from tests.support import images
 from tests.system.test_your_own_service import MEMORY_MB, NUMBER, PORT, server
 

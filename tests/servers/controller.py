@@ -11,9 +11,9 @@ from pathlib import Path
 
 import yaml
 
+from freehold.dev.suites import PART
 from freehold.lab import Lab
 from freehold.lab import ssh as lab_ssh
-from freehold.parts import PART
 from tests.support.site import ROOT
 
 PAGE = ROOT / "docs/how-to/existing-servers.md"

@@ -6,7 +6,7 @@ import re
 import string
 from pathlib import Path
 
-from freehold import secrets
+from freehold.controller import secrets
 
 FOLDER = "my café"
 PROFILE = {

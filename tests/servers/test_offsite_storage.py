@@ -7,9 +7,9 @@ from collections.abc import Iterator
 
 import pytest
 
-from freehold import recovery
 from freehold.lab.machine import LabError
-from freehold.recovery_sheet import Sheet
+from freehold.operations.backup import recovery
+from freehold.operations.backup.recovery_sheet import Sheet
 from tests.servers import backup_host, s3_storage
 from tests.servers.backup_host import DATA, PROGRAMS, Host
 from tests.servers.s3_storage import BUCKET, FOLDER, Storage, aws_policy

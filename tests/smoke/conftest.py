@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from freehold import site_proxy
+from freehold.controller import site_proxy
 from tests.support.site import Site
 
 

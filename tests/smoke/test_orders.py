@@ -11,7 +11,7 @@ import aiohttp
 import httpx
 import pytest
 
-from freehold.token import trust
+from freehold.sample.token import trust
 from tests.support import ledger
 from tests.support.orders import Attempt, open_client, place
 from tests.support.site import Site

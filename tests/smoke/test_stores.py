@@ -6,8 +6,8 @@ import shlex
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from freehold import playbooks
-from freehold.up import ORDER_SERVICES
+from freehold.controller import playbooks
+from freehold.operations.platform.up import ORDER_SERVICES
 from tests.support.site import Site
 
 STORES = ("postgres", "rabbitmq", "valkey")

@@ -9,8 +9,8 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 
-from freehold import prerequisites
-from freehold.progress import Phase
+from freehold.controller import prerequisites
+from freehold.controller.progress import Phase
 from tests.support import ports, watch
 
 

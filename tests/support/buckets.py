@@ -16,8 +16,8 @@ import httpx
 from botocore.config import Config
 from botocore.exceptions import ClientError
 
-from freehold import rotation
-from freehold.vault import Vault
+from freehold.controller.vault import Vault
+from freehold.operations.security import rotation
 from tests.support import plugins
 from tests.support.commands import freehold
 from tests.support.site import Site

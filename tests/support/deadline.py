@@ -10,15 +10,21 @@ from collections.abc import Generator
 
 import pytest
 
-from freehold import testing
+from freehold import paths
 
+# Variables with the time after which no test starts, and the time at which a running test is interrupted.
+UNTIL, END = "FREEHOLD_TESTS_UNTIL", "FREEHOLD_TESTS_END"
+# Held while linters run. Tests under load wait for it.
+LINTING = paths.HOME / "build" / "lint.lock"
+TOO_SLOW = "no time left on this machine"
+TOO_BUSY = "this machine is too slow or too busy"
 # This file runs last, and says what left the lab during all other tests.
 LAST = "test_private_networks.py"
 # The longest test of `make test`, the deploy, takes eight minutes, and a slow machine needs three times as long.
 HANGING_SECONDS = 30 * 60
 # Cleaning up can wait as long as the test did, so it is interrupted too.
 AGAIN_SECONDS = 10
-LEFT_OUT = f"{testing.TOO_SLOW}: make test-full PART=system"
+LEFT_OUT = f"{TOO_SLOW}: make test-full PART=system"
 
 
 def _left(variable: str) -> float:
@@ -28,13 +34,13 @@ def _left(variable: str) -> float:
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup(item: pytest.Item) -> None:
     """Start no test after its time. The last one is short, but an interrupted test may have left it a dead host."""
-    if _left(testing.END if item.path.name == LAST else testing.UNTIL) < 0:
+    if _left(END if item.path.name == LAST else UNTIL) < 0:
         pytest.skip(LEFT_OUT)
 
 
 def _limited() -> Generator[None, None, None]:
     """Interrupt a step of a test at the end. It fails if it seems to hang, and is skipped otherwise."""
-    left, started = _left(testing.END), time.monotonic()
+    left, started = _left(END), time.monotonic()
     if left == math.inf:
         return (yield)
 

@@ -9,8 +9,8 @@ import subprocess
 import time
 from pathlib import Path
 
-from freehold import playbooks
-from freehold.playbooks import HostRecap
+from freehold.controller import playbooks
+from freehold.controller.playbooks import HostRecap
 from tests.support.site import ROOT
 
 

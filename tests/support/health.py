@@ -10,7 +10,7 @@ from typing import Any
 
 from tests.support.site import PATIENCE_SECONDS, ROOT, HostError, Site
 
-PROBE = (ROOT / "freehold/probe.py").read_text(encoding="utf-8")
+PROBE = (ROOT / "freehold/operations/monitoring/probe.py").read_text(encoding="utf-8")
 PAUSE_SECONDS = 4.0
 INTAKE_QUEUES = 3
 

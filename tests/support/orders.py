@@ -25,10 +25,10 @@ from typing import Any
 import aiohttp
 import yaml
 
-from freehold import secrets
+from freehold.controller import secrets
 from freehold.lab import cgroups
-from freehold.token import TokenError, trust
-from freehold.token import request as request_token
+from freehold.sample.token import TokenError, trust
+from freehold.sample.token import request as request_token
 from tests.support.site import MACHINE, HostError, Site
 
 ROOT = Path(__file__).resolve().parent.parent.parent

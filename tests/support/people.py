@@ -17,7 +17,7 @@ from pathlib import Path
 import httpx
 import yaml
 
-from freehold.token import trust
+from freehold.sample.token import trust
 from tests.support.site import Site
 
 PASSWORD = "correct horse battery staple"  # noqa: S105  (of users that tests make)

@@ -7,7 +7,7 @@ from contextlib import contextmanager
 
 import pytest
 
-from freehold.vault import Vault
+from freehold.controller.vault import Vault
 from tests.support.commands import freehold
 from tests.support.site import Site
 

@@ -13,9 +13,10 @@ from pathlib import Path
 
 import yaml
 
-from freehold import artifacts, playbooks, secrets, ssh_command
+from freehold import artifacts
+from freehold.controller import playbooks, secrets, ssh_command
 from freehold.lab import Lab, lab_name
-from freehold.token import request as request_token
+from freehold.sample.token import request as request_token
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 # Patience for something that is to happen. It costs nothing where that happens, and a busy machine may need it.

@@ -8,7 +8,7 @@ from collections.abc import Iterable
 
 import httpx
 
-from freehold.token import trust
+from freehold.sample.token import trust
 from tests.support.site import Site
 
 

@@ -15,7 +15,7 @@ from threading import Thread
 from typing import Any
 from urllib.parse import urlencode
 
-from freehold import playbooks
+from freehold.controller import playbooks
 from tests.support.site import PATIENCE_SECONDS, ROOT, HostError, Site
 
 PKI = "/etc/freehold/pki"

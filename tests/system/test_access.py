@@ -16,7 +16,7 @@ import httpx
 import pytest
 from botocore.exceptions import ClientError
 
-from freehold import playbooks
+from freehold.controller import playbooks
 from tests.support import buckets, deploys, people
 from tests.support.commands import freehold
 from tests.support.needs import converge, variables_file

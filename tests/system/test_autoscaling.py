@@ -15,7 +15,7 @@ from urllib.parse import urlencode
 import pytest
 import yaml
 
-from freehold import playbooks
+from freehold.controller import playbooks
 from tests.support import figures, ledger, watch
 from tests.support.orders import Load
 from tests.support.site import ROOT, Site

@@ -12,7 +12,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from freehold import playbooks
+from freehold.controller import playbooks
 from tests.support import buckets, health, ledger, people, watch
 from tests.support.commands import freehold
 from tests.support.orders import Load

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from freehold import playbooks
+from freehold.controller import playbooks
 from tests.support.site import Site
 
 REFUSE_ONCE = """

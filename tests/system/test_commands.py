@@ -10,7 +10,7 @@ import time
 
 import pytest
 
-from freehold.up import order_command
+from freehold.operations.platform.up import order_command
 from tests.support import ledger
 from tests.support.commands import freehold
 from tests.support.site import ROOT, Site, grafana_given

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from freehold import playbooks
+from freehold.controller import playbooks
 from tests.support.site import HostError, Site
 
 SERVICES = ("orders-api", "orders-worker")

@@ -15,8 +15,8 @@ from pathlib import Path
 
 import pytest
 
-from freehold.secret_versions import VARIABLE
-from freehold.vault import Vault
+from freehold.controller.vault import Vault
+from freehold.service_data.secret_versions import VARIABLE
 from tests.support import health, images, logs, people, watch
 from tests.support.commands import freehold
 from tests.support.needs import asked, converge, eventually, inside, variables_file

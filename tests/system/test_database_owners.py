@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from freehold.databases import Database
+from freehold.operations.services.databases import Database
 from tests.support import watch
 from tests.support.commands import freehold
 from tests.support.site import ROOT, Site

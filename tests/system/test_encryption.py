@@ -17,9 +17,9 @@ import httpx
 import pytest
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
-from freehold import up
-from freehold.progress import CommandError
-from freehold.vault import Vault
+from freehold.controller.progress import CommandError
+from freehold.controller.vault import Vault
+from freehold.operations.platform import up
 from tests.support import deploys, faults, health, images, openbao, people
 from tests.support.commands import freehold
 from tests.support.needs import PAUSE_SECONDS, VIP_SECONDS, asked, converge, eventually, inside, variables_file

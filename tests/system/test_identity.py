@@ -12,7 +12,7 @@ from threading import Timer
 import httpx
 import pytest
 
-from freehold.token import TokenError
+from freehold.sample.token import TokenError
 from tests.support import faults, health, keycloak, ledger, watch
 from tests.support.people import browser, log_in, logging_in, new_user, sign_up
 from tests.support.site import PATIENCE_SECONDS, Site

@@ -14,7 +14,8 @@ from pathlib import Path
 import httpx
 import pytest
 
-from freehold import app_image, up
+from freehold.operations.platform import up
+from freehold.sample import app_image
 from tests.support import buckets, deploys, health, images, people, watch
 from tests.support.commands import freehold
 from tests.support.needs import (

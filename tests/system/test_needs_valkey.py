@@ -12,9 +12,10 @@ from pathlib import Path
 import httpx
 import pytest
 
-from freehold import app_image, up
 from freehold.lab.debian import APT_OPTIONS, SUITE, apt_sources
 from freehold.lab.machine import run
+from freehold.operations.platform import up
+from freehold.sample import app_image
 from tests.support import deploys, health, images, people, watch
 from tests.support.commands import freehold
 from tests.support.needs import (

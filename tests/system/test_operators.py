@@ -10,7 +10,7 @@ from pathlib import Path
 
 import yaml
 
-from freehold import playbooks
+from freehold.controller import playbooks
 from tests.support import deploys
 from tests.support.site import PATIENCE_SECONDS, ROOT, Site
 

@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from freehold import playbooks
+from freehold.controller import playbooks
 from tests.support.site import ROOT, Site
 
 # All that a package, a role or apt itself would change.

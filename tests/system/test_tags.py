@@ -11,10 +11,12 @@ from pathlib import Path
 
 import pytest
 
-from freehold import changed_images, image_names, registries, service_numbers
+from freehold.controller import registries
 from freehold.errors import UserError
 from freehold.lab import hosts
 from freehold.lab.podman import podman
+from freehold.operations.deploys import changed_images
+from freehold.service_data import image_names, service_numbers
 from tests.support import archives, deploys, images, people, ports, watch
 from tests.support.commands import freehold
 from tests.support.needs import converge, variables_file

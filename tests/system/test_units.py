@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from freehold import playbooks
+from freehold.controller import playbooks
 from tests.support import plugins
 from tests.support.site import Site
 

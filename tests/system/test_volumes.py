@@ -17,8 +17,9 @@ import httpx
 import pytest
 from botocore.exceptions import ClientError
 
-from freehold import paths, up
-from freehold.service_volumes import PROGRAM
+from freehold import paths
+from freehold.operations.backup.service_volumes import PROGRAM
+from freehold.operations.platform import up
 from tests.support import buckets, deploys, health, images, people, watch
 from tests.support.commands import freehold
 from tests.support.needs import asked, converge, eventually, inside, variables_file

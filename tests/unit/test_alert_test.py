@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from freehold.alert_test import Mail, receiver, send
 from freehold.errors import UserError, WrongValueError
+from freehold.operations.init.alert_test import Mail, receiver, send
 from tests.support.certificates import certify
 from tests.system import mail_relay
 from tests.system.mail_relay import PASSWORD, USER
@@ -83,7 +83,7 @@ def test_port_465_is_accepted() -> None:
 @pytest.mark.filterwarnings("ignore:Requiring AUTH while not requiring TLS")
 def test_port_465_starts_with_tls(trusted: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     with mail_relay.running("127.0.0.1", trusted, starttls=False) as mails:
-        monkeypatch.setattr("freehold.alert_test.PORT_WITH_TLS", str(mails.port))
+        monkeypatch.setattr("freehold.operations.init.alert_test.PORT_WITH_TLS", str(mails.port))
         mail(mails.port, PASSWORD)
         monkeypatch.setenv("SSL_CERT_FILE", str(certify(trusted.parent, "other")))
         with pytest.raises(UserError, match="certificate verify failed"):

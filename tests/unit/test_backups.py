@@ -8,9 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from freehold import controller_state, recovery, recovery_sheet, restore
+from freehold.controller import controller_state
 from freehold.errors import UserError
-from freehold.recovery_sheet import Sheet
+from freehold.operations.backup import recovery, recovery_sheet, restore
+from freehold.operations.backup.recovery_sheet import Sheet
 from tests.support import plugins
 
 PLACE = {"url": "sftp://keeper@example.org/shop", "private_key": "-----BEGIN\nä: #{{ x }}\n", "host_key": "007"}

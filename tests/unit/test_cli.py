@@ -14,13 +14,14 @@ from typing import Any
 import pytest
 import rich_click as click
 
-from freehold import cli, history
-from freehold.command import Command, hint
+from freehold import cli
+from freehold.commands.command import Command, hint
+from freehold.commands.lab import lab
+from freehold.commands.parameters import MAKE
+from freehold.controller.progress import CommandError, Phase
+from freehold.dev.testing import ROOT
 from freehold.errors import FAILED, WrongValueError
-from freehold.lab_commands import lab
-from freehold.parameters import MAKE
-from freehold.progress import CommandError, Phase
-from freehold.testing import ROOT
+from freehold.operations.deploys import history
 
 COMMANDS = [command for command in cli.freehold.commands.values() if isinstance(command, Command)]
 LOGS = {"inventory": "lab", "service": "", "host": "", "since": "1d", "text": "", "lines": 100}
@@ -193,7 +194,7 @@ def test_history_is_read_by_people_and_programs(
 ) -> None:
     """From what the playbook found on the first host that answers."""
     answers = {"app1": {"unreachable": True}, "app2": RECORD}
-    monkeypatch.setattr("freehold.playbooks.answers", lambda *_: answers)
+    monkeypatch.setattr("freehold.controller.playbooks.answers", lambda *_: answers)
     history.show("lab", "shop", as_json=True)
     shop = json.loads(capsys.readouterr().out)["shop"]
     assert shop["image"] == "shop@sha256:b"

@@ -14,10 +14,11 @@ import pytest
 import yaml
 from ansible_collections.freehold.platform.plugins.filter import needs_options
 
-from freehold import paths, specs
+from freehold import paths
 from freehold.compose import document, entries, grants, origin, record, report, uses
 from freehold.compose.inventory import GRANTS, Inventory
 from freehold.compose.plan import Plan, make
+from freehold.controller import specs
 
 STORES = ("postgres", "valkey", "rabbitmq", "bucket", "login", "encryption")
 OTHERS: list[dict[str, Any]] = [

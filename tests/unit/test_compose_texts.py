@@ -14,12 +14,12 @@ import yaml
 from ansible._internal._templating._engine import TemplateEngine
 from ansible.parsing.dataloader import DataLoader
 
-from freehold import service_texts
 from freehold.compose import document, entries, keys, record, report
 from freehold.compose.inventory import Inventory
 from freehold.compose.plan import make
 from freehold.compose.variables import Variables
 from freehold.errors import UserError
+from freehold.service_data import service_texts
 from tests.support.texts import ENDS, ENTRIES, MARK, WHOLE, key_of, places, spoiled
 
 HOSTS = Inventory({"app": 1, "volumes": 1}, grants=[{"project": "shop", "secret": "key"}])

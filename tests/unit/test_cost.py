@@ -10,18 +10,19 @@ from pathlib import Path
 import pytest
 import yaml
 
-from freehold import cost, playbooks
-from freehold.prices import Item, Prices, region_of
+from freehold.controller import playbooks
+from freehold.cost import comparison
+from freehold.cost.prices import Item, Prices, region_of
 
 HOSTS = [
-    cost.Host("edge1", "edge", "t3.small", 2, 2, 16, "a"),
-    cost.Host("ops1", "ops", "c7i.large", 2, 4, 60, "a"),
-    cost.Host("data1", "data", "c7i.xlarge", 4, 8, 30, "b"),
-    cost.Host("app1", "app", "c7i.large", 2, 4, 30, "a"),
-    cost.Host("app2", "app", "c7i.large", 2, 4, 30, "b"),
+    comparison.Host("edge1", "edge", "t3.small", 2, 2, 16, "a"),
+    comparison.Host("ops1", "ops", "c7i.large", 2, 4, 60, "a"),
+    comparison.Host("data1", "data", "c7i.xlarge", 4, 8, 30, "b"),
+    comparison.Host("app1", "app", "c7i.large", 2, 4, 30, "a"),
+    comparison.Host("app2", "app", "c7i.large", 2, 4, 30, "b"),
 ]
-Bill = Callable[[list[cost.Host], cost.Load], Iterator[Item]]
-BILLS: list[Bill] = [cost.own, cost.managed]
+Bill = Callable[[list[comparison.Host], comparison.Load], Iterator[Item]]
+BILLS: list[Bill] = [comparison.own, comparison.managed]
 
 
 @pytest.fixture(autouse=True)
@@ -32,9 +33,9 @@ def cache(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 def shown(region: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> str:
     """Return what the command prints for HOSTS in a region."""
-    monkeypatch.setattr(cost, "hosts", lambda *_: HOSTS)
-    monkeypatch.setattr(cost, "region_of", lambda _: region)
-    cost.show("shop", cost.Load())
+    monkeypatch.setattr(comparison, "hosts", lambda *_: HOSTS)
+    monkeypatch.setattr(comparison, "region_of", lambda _: region)
+    comparison.show("shop", comparison.Load())
     return capsys.readouterr().out
 
 
@@ -49,36 +50,40 @@ def download(region: str, names: set[str]) -> None:
 @pytest.mark.parametrize("bill", BILLS)
 def test_a_bill_has_only_what_has_a_price_and_all_of_it_counts(bill: Bill) -> None:
     """A quantity of nothing would be a line that was forgotten."""
-    items = list(bill(HOSTS, cost.Load()))
+    items = list(bill(HOSTS, comparison.Load()))
     assert {item.price for item in items} <= set(Prices().entries)
     assert all(item.quantity > 0 for item in items)
 
 
 def test_a_host_costs_its_hours() -> None:
     """Two app hosts of one type are one line of two times 730 hours."""
-    [app] = [item for item in cost.own(HOSTS, cost.Load()) if item.what.startswith("app1, app2")]
+    [app] = [item for item in comparison.own(HOSTS, comparison.Load()) if item.what.startswith("app1, app2")]
     assert (app.price, app.quantity) == ("c7i.large", 2 * 730)
     assert Prices().cost(app) == pytest.approx(2 * 730 * Prices().entries["c7i.large"]["usd"])
 
 
 def test_containers_get_what_the_app_hosts_have() -> None:
     """Processors and memory, by the hour."""
-    quantities = {item.price: item.quantity for item in cost.managed(HOSTS, cost.Load())}
+    quantities = {item.price: item.quantity for item in comparison.managed(HOSTS, comparison.Load())}
     assert quantities["fargate_cpu"] == 2 * 2 * 730
     assert quantities["fargate_memory"] == 2 * 4 * 730
 
 
 def test_hosts_that_run_everything_count_as_app_hosts_in_part() -> None:
     """A third of each, as they also have databases and monitoring. They need no way out of their own."""
-    shared = [cost.Host(f"node{n}", "edge ops data app", "c7i.large", 2, 4, 70, zone) for n, zone in enumerate("abc")]
-    quantities = {item.price: item.quantity for item in cost.managed(shared, cost.Load())}
+    shared = [
+        comparison.Host(f"node{n}", "edge ops data app", "c7i.large", 2, 4, 70, zone) for n, zone in enumerate("abc")
+    ]
+    quantities = {item.price: item.quantity for item in comparison.managed(shared, comparison.Load())}
     assert quantities["fargate_cpu"] == pytest.approx(2 * 730)
-    assert "nat_gateway" not in {item.price for bill in BILLS for item in bill(shared, cost.Load())}
+    assert "nat_gateway" not in {item.price for bill in BILLS for item in bill(shared, comparison.Load())}
 
 
 def test_traffic_between_zones_and_backups_are_on_the_bill_of_the_hosts() -> None:
     """With two zones half of the responses and log lines cross, and both ends pay."""
-    quantities = {item.price: item.quantity for item in cost.own(HOSTS, cost.Load(requests=500, answer_kb=1))}
+    quantities = {
+        item.price: item.quantity for item in comparison.own(HOSTS, comparison.Load(requests=500, answer_kb=1))
+    }
     assert quantities["between_zones"] == pytest.approx(1314 * 1.45)
     assert quantities["s3"] == 30
 
@@ -86,7 +91,7 @@ def test_traffic_between_zones_and_backups_are_on_the_bill_of_the_hosts() -> Non
 def test_the_comparison_is_a_range_over_loads_with_and_without_a_waf(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    small, busy = (cost.totals(HOSTS, cost.Load(requests=rate), Prices()) for rate in (50, 500))
+    small, busy = (comparison.totals(HOSTS, comparison.Load(requests=rate), Prices()) for rate in (50, 500))
     assert busy[2] - busy[1] == pytest.approx(5 + 6 + 1314 * 0.6)
     printed = shown("us-east-1", monkeypatch, capsys)
     assert f"cost {small[1] / small[0]:.1f} to {busy[2] / busy[0]:.1f} times as much" in printed
@@ -95,7 +100,9 @@ def test_the_comparison_is_a_range_over_loads_with_and_without_a_waf(
 
 def test_the_options_of_an_inventory_on_aws_are_on_its_bill() -> None:
     """The controller, public addresses instead of gateways, snapshots, and its own sizes of disks."""
-    quantities = {item.price: item.quantity for item in cost.own(cost.hosts("aws-three", Prices()), cost.Load())}
+    quantities = {
+        item.price: item.quantity for item in comparison.own(comparison.hosts("aws-three", Prices()), comparison.Load())
+    }
     assert (quantities["t3.medium"], quantities["public_address"]) == (730, 5 * 730)
     assert (quantities["disk"], quantities["snapshot"]) == (3 * (30 + 40) + 30, 3 * 40)
     assert "nat_gateway" not in quantities
@@ -104,13 +111,15 @@ def test_the_options_of_an_inventory_on_aws_are_on_its_bill() -> None:
 @pytest.mark.parametrize("bill", BILLS)
 def test_more_load_costs_more(bill: Bill) -> None:
     """At both: what is carried out of the house is paid in any case."""
-    less, more = (sum(map(Prices().cost, bill(HOSTS, cost.Load(requests=requests)))) for requests in (1000, 2000))
+    less, more = (sum(map(Prices().cost, bill(HOSTS, comparison.Load(requests=requests)))) for requests in (1000, 2000))
     assert more > less
 
 
 def test_a_million_requests_are_a_million() -> None:
     """500 a second are 1,314 million in 730 hours."""
-    quantities = {item.price: item.quantity for item in cost.managed(HOSTS, cost.Load(requests=500, orders=0.1))}
+    quantities = {
+        item.price: item.quantity for item in comparison.managed(HOSTS, comparison.Load(requests=500, orders=0.1))
+    }
     assert quantities["waf_requests"] == pytest.approx(1314)
     assert quantities["sqs_requests"] == pytest.approx(1314 * 0.1 * 3)
 
@@ -123,14 +132,14 @@ def test_a_type_without_a_price_is_refused_in_words(monkeypatch: pytest.MonkeyPa
     with pytest.raises(
         playbooks.InventoryError, match=r"aws_instance_type of app1: u-24tb1.metal has no price.*t3.small"
     ):
-        cost.hosts("any", Prices())
+        comparison.hosts("any", Prices())
 
 
 def test_amazons_inventory_has_a_price_before_anything_is_made_there(monkeypatch: pytest.MonkeyPatch) -> None:
     """Without credentials; of app hosts, which are a group's, the fewest that it has."""
     for name in ("AWS_PROFILE", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"):
         monkeypatch.delenv(name, raising=False)
-    found = cost.hosts("aws", Prices())
+    found = comparison.hosts("aws", Prices())
     assert collections.Counter(host.tier for host in found) == {"edge": 2, "ops": 2, "data": 3, "app": 2}
     assert {host.tier for host in found if not host.is_behind_gateway} == {"edge"}
 
@@ -143,7 +152,7 @@ def test_a_bill_has_the_prices_of_its_region(
     assert printed.startswith("USD per month in eu-west-3,")
     assert "us-east-1" not in printed
     assert "eu-west-3.yml" in printed
-    total = 7 * sum(item.quantity for item in cost.own(HOSTS, cost.Load()))
+    total = 7 * sum(item.quantity for item in comparison.own(HOSTS, comparison.Load()))
     assert f" {total:,.2f}\n" in printed
     assert f" {total:,.0f} " in printed  # in the comparison
 

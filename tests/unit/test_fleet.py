@@ -16,11 +16,11 @@ from pathlib import Path
 import pytest
 import yaml
 
-from freehold import playbooks
-from freehold.fleet import ARRIVING, LEAVING, LOST, PRESENT, Fleet, FleetError, FleetHost, Place, resize
-from freehold.follow import TIERS, Follower, Step, Wanted, step
+from freehold.controller import playbooks
+from freehold.controller.fleet import ARRIVING, LEAVING, LOST, PRESENT, Fleet, FleetError, FleetHost, Place, resize
+from freehold.controller.progress import CommandError
 from freehold.lab import Lab
-from freehold.progress import CommandError
+from freehold.operations.platform.host_autoscaler import TIERS, Follower, Step, Wanted, step
 from tests.inventory.conftest import PREFIX, ROOT, run_playbook, variables
 
 # As the lab's.
@@ -222,8 +222,8 @@ def go_round(
 ) -> None:
     """Have it compare once, at a time."""
     monkeypatch.setattr(follower, "_ask", lambda: wanted)
-    monkeypatch.setattr("freehold.follow.time.monotonic", lambda: at)
-    monkeypatch.setattr("freehold.follow.playbooks.run", runs)
+    monkeypatch.setattr("freehold.operations.platform.host_autoscaler.time.monotonic", lambda: at)
+    monkeypatch.setattr("freehold.operations.platform.host_autoscaler.playbooks.run", runs)
     follower.round()
 
 
@@ -286,9 +286,10 @@ def test_read_replicas_are_asked_for_beside_the_data_hosts_and_none_in_the_place
     hosts = {f"data{number}": {"group_names": ["data", "postgres"]} for number in (1, 2, 3)}
     ports = {"topology_ports": {"autoscaler": 9109}, "fleet_provider": "lab"}
     monkeypatch.setattr(
-        "freehold.follow.playbooks.variables", lambda *_: {host: found | ports for host, found in hosts.items()}
+        "freehold.operations.platform.host_autoscaler.playbooks.variables",
+        lambda *_: {host: found | ports for host, found in hosts.items()},
     )
-    monkeypatch.setattr("freehold.follow.playbooks.log_ins", lambda *_: {})
+    monkeypatch.setattr("freehold.operations.platform.host_autoscaler.playbooks.log_ins", lambda *_: {})
     monkeypatch.setattr(Follower, "_reached", lambda _found, _host: False)
     follower = Follower("lab", lab.state, TIERS[1])
     asked = []

@@ -12,8 +12,10 @@ from types import SimpleNamespace
 
 import pytest
 
-from freehold import go_live, playbooks, recovery_sheet, status
-from freehold.backup_protection import Protection, State
+from freehold.controller import playbooks
+from freehold.operations.backup import recovery_sheet
+from freehold.operations.backup.backup_protection import Protection, State
+from freehold.operations.monitoring import go_live, status
 from tests.support.certificates import certify
 
 READY = dict.fromkeys(go_live.VARIABLES, "") | {

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from freehold import image_names
 from freehold.errors import UserError
+from freehold.service_data import image_names
 from tests.support import archives
 
 DIGEST = f"sha256:{'a' * 64}"

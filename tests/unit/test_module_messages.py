@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 
-from freehold import playbooks
+from freehold.controller import playbooks
 
 ANSIBLE = ("ansible", "localhost", "-i", "localhost,", "-c", "local", "-vvv")
 

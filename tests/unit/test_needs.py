@@ -12,7 +12,9 @@ from ansible_collections.freehold.platform.plugins.filter.needs_options import O
 from ansible_collections.freehold.platform.plugins.filter.service_defaults import with_defaults
 from ansible_collections.freehold.platform.plugins.filter.service_files import service_files
 
-from freehold import paths, rotation, specs
+from freehold import paths
+from freehold.controller import specs
+from freehold.operations.security import rotation
 
 URL = "https://example.org"
 EVERYTHING: dict[str, Any] = {"postgres": {}, "valkey": {}, "rabbitmq": {}, "bucket": {}, "login": {}}

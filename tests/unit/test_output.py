@@ -12,8 +12,9 @@ from pathlib import Path
 import pytest
 import yaml
 
-from freehold import specs, testing
-from freehold.progress import Phase, phase
+from freehold.controller import specs
+from freehold.controller.progress import Phase, phase
+from freehold.dev import testing
 
 
 @pytest.fixture

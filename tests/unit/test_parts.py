@@ -11,19 +11,20 @@ from pathlib import Path
 import pytest
 from click import BadParameter
 
-from freehold import checks, parts, testing
-from freehold.parameters import SomeOf
-from freehold.progress import Phase
+from freehold.commands.parameters import SomeOf
+from freehold.controller.progress import Phase
+from freehold.dev import checks, suites, testing
+from tests.support import deadline
 
-PART = SomeOf("parts", lambda: parts.PARTS)
+PART = SomeOf("parts", lambda: suites.PARTS)
 
 
 @pytest.fixture(autouse=True)
 def _record(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(parts, "RECORD", tmp_path / "build" / "full.json")
+    monkeypatch.setattr(suites, "RECORD", tmp_path / "build" / "full.json")
 
 
-def part(result: checks.Result | Exception) -> parts.Part:
+def part(result: checks.Result | Exception) -> suites.Part:
     """Return a part that comes to this."""
 
     def run(_current: Phase) -> checks.Result:
@@ -31,7 +32,7 @@ def part(result: checks.Result | Exception) -> parts.Part:
             raise result
         return result
 
-    return parts.Part("", run)
+    return suites.Part("", run)
 
 
 def test_parts_that_ran_are_recorded_next_to_earlier_ones(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -40,13 +41,13 @@ def test_parts_that_ran_are_recorded_next_to_earlier_ones(monkeypatch: pytest.Mo
         "one": checks.Result(passed=3),
         "two": OSError("no space left"),
         "three": checks.Result(passed=1, skipped=[("a", "no Grafana")]),
-        "four": checks.Result(passed=1, skipped=[("b", f"{testing.TOO_BUSY}: it takes 0 requests a second")]),
+        "four": checks.Result(passed=1, skipped=[("b", f"{deadline.TOO_BUSY}: it takes 0 requests a second")]),
     }
     for name, result in results.items():
-        monkeypatch.setitem(parts.PARTS, name, part(result))
-    assert parts.run(["one"])
-    assert not parts.run(["two", "three", "four"])
-    record = json.loads(parts.RECORD.read_text())
+        monkeypatch.setitem(suites.PARTS, name, part(result))
+    assert suites.run(["one"])
+    assert not suites.run(["two", "three", "four"])
+    record = json.loads(suites.RECORD.read_text())
     assert {name: entry["result"] for name, entry in record.items()} == {
         "one": "passed",
         "two": "failed",
@@ -93,7 +94,7 @@ def test_every_slow_test_belongs_to_a_part() -> None:
         *("servers-habits", "servers-dns", "idle-stores"),
         *("buckets", "backups", "recovery", "drills", "overload", "rotation", "secrets", "postgres", "updates"),
     }
-    assert named <= set(parts.PARTS)
+    assert named <= set(suites.PARTS)
 
 
 def test_a_part_runs_its_own_slow_tests_alone() -> None:
@@ -110,7 +111,7 @@ def test_a_part_runs_its_own_slow_tests_alone() -> None:
     ]
     found = {}
     for part in ("watching", "hosts"):
-        env = {**os.environ, parts.PART: part}
+        env = {**os.environ, suites.PART: part}
         listed = subprocess.run(command, capture_output=True, text=True, check=False, cwd=testing.ROOT, env=env)
         found[part] = [line for line in listed.stdout.splitlines() if "::" in line]
     assert found == {

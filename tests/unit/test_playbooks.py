@@ -10,8 +10,9 @@ from pathlib import Path
 import pytest
 import yaml
 
-from freehold import paths, playbooks
-from freehold.progress import CommandError, Phase
+from freehold import paths
+from freehold.controller import playbooks
+from freehold.controller.progress import CommandError, Phase
 
 PATIENCE_SECONDS = 180
 

@@ -13,7 +13,9 @@ from pathlib import Path
 import pytest
 import yaml
 
-from freehold import cli, playbooks, prices
+from freehold import cli
+from freehold.controller import playbooks
+from freehold.cost import prices
 from freehold.errors import UserError
 
 TABLE = yaml.safe_load(prices.FILE.read_text())

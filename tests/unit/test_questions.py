@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from freehold import questions
 from freehold.errors import WrongValueError
+from freehold.operations.init import questions
 
 GIVEN = {"inventory": "shop", "hosts": "a,b,c", "user": "root", "domain": "example.com", "alerts": "none", "claim": ""}
 VIP = "203.0.113.20"

@@ -9,11 +9,15 @@ from pathlib import Path
 import pytest
 import yaml
 
-from freehold import backups, paths, playbooks, recovery_sheet, rotation, secrets, specs, up
+from freehold import paths
+from freehold.controller import playbooks, secrets, specs
+from freehold.controller.progress import CommandError
+from freehold.controller.vault import Vault, changed
 from freehold.errors import UserError, WrongValueError
-from freehold.progress import CommandError
-from freehold.recovery_sheet import Sheet
-from freehold.vault import Vault, changed
+from freehold.operations.backup import backups, recovery_sheet
+from freehold.operations.backup.recovery_sheet import Sheet
+from freehold.operations.platform import up
+from freehold.operations.security import rotation
 
 ROOT = paths.HOME
 NAME = "production"

@@ -18,8 +18,9 @@ from typing import Any
 import pytest
 import yaml
 
-from freehold import checks, prerequisites
-from freehold.progress import phase
+from freehold.controller import prerequisites
+from freehold.controller.progress import phase
+from freehold.dev import checks
 from tests.inventory.conftest import ROOT, run_playbook
 
 EVERY = 2  # seconds, of figures and rules

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from freehold.controller.servers import Network, check_free_address, choose, controller_networks
 from freehold.errors import UserError
-from freehold.servers import Network, check_free_address, choose, controller_networks
 
 HOSTS = ["203.0.113.17", "198.51.100.18", "192.0.2.19"]
 # A bridge of containers has the same address everywhere.

@@ -7,9 +7,9 @@ from typing import Any
 
 import pytest
 
-from freehold import controller_state, shared_state
+from freehold.controller import controller_state, shared_state
 from freehold.errors import UserError
-from freehold.service_numbers import CHOICES, FILE, numbered, record
+from freehold.service_data.service_numbers import CHOICES, FILE, numbered, record
 
 
 def converge(folder: Path, **numbers: object) -> dict[str, Any]:

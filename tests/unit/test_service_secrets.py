@@ -10,11 +10,13 @@ from pathlib import Path
 import click
 import pytest
 
-from freehold import cli, paths, playbooks, service_secrets
+from freehold import cli, paths
+from freehold.controller import playbooks
+from freehold.controller.vault import Vault
 from freehold.errors import UserError
-from freehold.secret_versions import VARIABLE, current, versions
-from freehold.service_secrets import MAX_BYTES, MAX_VERSIONS, Named
-from freehold.vault import Vault
+from freehold.operations.services import service_secrets
+from freehold.operations.services.service_secrets import MAX_BYTES, MAX_VERSIONS, Named
+from freehold.service_data.secret_versions import VARIABLE, current, versions
 
 SERVICE = "orders-api"
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from freehold.shared_state import AUTHORITIES, KEY, SharedState
+from freehold.controller.shared_state import AUTHORITIES, KEY, SharedState
 
 PASSPHRASE = secrets.token_hex()
 

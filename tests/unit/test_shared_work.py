@@ -9,7 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from freehold import paths, playbooks
+from freehold import paths
+from freehold.controller import playbooks
 from tests.support import plugins
 
 # Counts how often Jinja compiles a text with the word `counted`, in any process.

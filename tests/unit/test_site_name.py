@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from freehold import site_name
+from freehold.operations.platform import site_name
 
 ELSEWHERE = "localhost leads to 127.0.0.1, but the edge is at "
 

@@ -11,8 +11,11 @@ from typing import Any
 import pytest
 import yaml
 
-from freehold import checks, paths, prerequisites, probe, status
-from freehold.progress import phase
+from freehold import paths
+from freehold.controller import prerequisites
+from freehold.controller.progress import phase
+from freehold.dev import checks
+from freehold.operations.monitoring import probe, status
 
 # By series; hosts report what is theirs, and both autoscalers the same.
 SEEN = {

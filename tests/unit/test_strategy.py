@@ -11,7 +11,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from freehold import paths, playbooks
+from freehold import paths
+from freehold.controller import playbooks
 
 HOSTS = 6
 # Waits until as many hosts as expected are at work, however slowly they start. Then it leaves time for one too many.

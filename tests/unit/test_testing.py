@@ -13,8 +13,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from freehold import checks, testing
-from freehold.progress import Phase
+from freehold.controller.progress import Phase
+from freehold.dev import checks, testing
 from tests.support import deadline
 
 PLAYBOOK = """
@@ -151,8 +151,9 @@ def test_a_tier_that_breaks_fails_the_whole(monkeypatch: pytest.MonkeyPatch) -> 
 ENDS = """
 import signal, sys
 from pathlib import Path
-from freehold import checks, cli
-from freehold.progress import Phase
+from freehold import cli
+from freehold.controller.progress import Phase
+from freehold.dev import checks
 
 signal.signal(signal.SIGTERM, cli._end)
 checks.LOGS = Path(sys.argv[1])
@@ -182,7 +183,7 @@ def test_a_slow_machine_starts_no_further_role() -> None:
     second = checks.Check("role second", ["false"]), {"edge1"}
     result = testing._run_apart([first, second], Phase("test"), until=time.time() + 0.9)
     assert (result.passed, result.failed) == (1, 0)
-    assert result.skipped == [("role second", f"{testing.TOO_SLOW}: make test-full PART=roles")]
+    assert result.skipped == [("role second", f"{deadline.TOO_SLOW}: make test-full PART=roles")]
 
 
 @pytest.mark.parametrize(("until", "outcome"), [(0, "1 skipped"), ("inf", "1 passed")])
@@ -196,7 +197,7 @@ def test_a_slow_machine_starts_no_further_test_of_the_system(until: object, outc
         text=True,
         check=False,
         cwd=testing.ROOT,
-        env=os.environ | {testing.UNTIL: str(until)},
+        env=os.environ | {deadline.UNTIL: str(until)},
     )
     assert outcome in done.stdout, done.stdout + done.stderr
 

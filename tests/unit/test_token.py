@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from freehold.token import trust
+from freehold.sample.token import trust
 from tests.support.certificates import certify
 
 

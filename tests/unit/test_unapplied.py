@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from freehold import playbooks
+from freehold.controller import playbooks
 from freehold.paths import HOME
 
 USER = {"owner": str(os.getuid()), "group": str(os.getgid()), "mode": "0600"}

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from freehold import update
+from freehold.operations.platform import update
 from tests.support import plugins
 
 pending_updates = plugins.load("module_utils/pending_updates")

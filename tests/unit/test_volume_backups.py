@@ -8,7 +8,7 @@ from typing import Any
 from ansible_collections.freehold.platform.plugins.filter.needs import all_needs
 from ansible_collections.freehold.platform.plugins.filter.service_volumes import volume_files
 
-from freehold import rotation
+from freehold.operations.security import rotation
 
 WIKI = {"name": "wiki", "volumes": ["pages:/pages", "files:/files"]}
 

@@ -11,7 +11,7 @@ from queue import Queue
 
 import pytest
 
-from freehold.progress import CommandError, Phase, ahead
+from freehold.controller.progress import CommandError, Phase, ahead
 
 PATIENCE_SECONDS = 120
 

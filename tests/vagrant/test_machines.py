@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from freehold import playbooks
+from freehold.controller import playbooks
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 VAGRANT = ROOT / "vagrant"

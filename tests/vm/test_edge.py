@@ -22,7 +22,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from freehold import playbooks, secrets
+from freehold.controller import playbooks, secrets
 from freehold.lab import Lab, lab_name
 from freehold.lab.debian import APT_OPTIONS, CUSTOMIZE, DPKG_OPTIONS, PACKAGES, SUITE, USER, apt_sources
 from freehold.lab.machine import run

@@ -11,7 +11,7 @@ from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
-from freehold.fleet import ARRIVING, LEAVING, Fleet, FleetError, FleetHost, Place
+from freehold.controller.fleet import ARRIVING, LEAVING, Fleet, FleetError, FleetHost, Place
 
 DOCUMENTATION = r"""
 module: fleet_hosts

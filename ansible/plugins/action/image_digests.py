@@ -12,8 +12,8 @@ from ansible_collections.freehold.platform.plugins.plugin_utils.registry_access 
 from ansible.plugins.action import ActionBase
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
-from freehold import image_names
 from freehold.errors import UserError
+from freehold.service_data import image_names
 
 DOCUMENTATION = r"""
 module: image_digests

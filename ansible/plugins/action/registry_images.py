@@ -13,7 +13,7 @@ from ansible_collections.freehold.platform.plugins.plugin_utils.registry_access 
 from ansible.plugins.action import ActionBase
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
-from freehold import registries
+from freehold.controller import registries
 from freehold.errors import NoAnswerError, UserError
 
 DOCUMENTATION = r"""

@@ -22,8 +22,8 @@ from ansible import constants, context
 from ansible.plugins.action import ActionBase
 
 sys.path.insert(0, PACKAGES := str(Path(__file__).resolve().parents[3]))
-from freehold import ssh_command
-from freehold.turn import Order
+from freehold.controller import ssh_command
+from freehold.controller.cluster_lock import Order
 
 DOCUMENTATION = r"""
 module: turn
@@ -46,7 +46,7 @@ KEY_CHECKING = ("ansible_host_key_checking", "ansible_ssh_host_key_checking")
 
 
 class ActionModule(ActionBase):
-    """Starts freehold/turn.py, and returns when it has the lock."""
+    """Starts freehold/controller/cluster_lock.py, and returns when it has the lock."""
 
     _requires_connection = False
 
@@ -109,7 +109,7 @@ def _start(order: Order) -> list[str]:
     # Not a pipe: the program outlives this process.
     with tempfile.TemporaryFile("w+") as errors:
         program = subprocess.Popen(
-            [sys.executable, "-m", "freehold.turn"],
+            [sys.executable, "-m", "freehold.controller.cluster_lock"],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=errors,

@@ -11,7 +11,7 @@ from urllib.parse import unquote
 from ansible_collections.freehold.platform.plugins.filter.service_volumes import read_volumes
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
-from freehold.secret_versions import current
+from freehold.service_data.secret_versions import current
 
 # The kind of a thing, its name, and what is allowed.
 Right = tuple[str, str, str]

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
-from freehold.fleet import ARRIVING, GOING, FleetHost, Place, resize
+from freehold.controller.fleet import ARRIVING, GOING, FleetHost, Place, resize
 from freehold.lab.images import golden_image_name
 
 TIERS = ("edge", "app", "data", "ops", "replica", "shard", "broker")

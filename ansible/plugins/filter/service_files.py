@@ -15,7 +15,7 @@ from ansible_collections.freehold.platform.plugins.filter.service_volumes import
 from ansible_collections.freehold.platform.plugins.filter.task_options import RUNNER_MB, replica_network
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
-from freehold.secret_versions import Secret, current
+from freehold.service_data.secret_versions import Secret, current
 
 QUADLETS = "/etc/containers/systemd/freehold"
 HOME = "/etc/freehold/services"

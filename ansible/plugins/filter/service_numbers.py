@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
-from freehold.service_numbers import numbered
+from freehold.service_data.service_numbers import numbered
 
 
 class FilterModule:

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
-from freehold.service_texts import text_problems
+from freehold.service_data.service_texts import text_problems
 
 
 class FilterModule:

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
-from freehold.state_folders import warning
+from freehold.controller.state_folders import warning
 
 
 def state_folder_warning(inventory_dir: str) -> str:

@@ -9,8 +9,8 @@ from typing import Any
 from ansible.plugins.inventory import BaseInventoryPlugin
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
-from freehold.fleet import Fleet
-from freehold.shared_texts import share_texts
+from freehold.ansible_compat.deepcopy_patch import share_texts
+from freehold.controller.fleet import Fleet
 
 DOCUMENTATION = r"""
 name: added_hosts

@@ -12,7 +12,8 @@ from ansible.plugins.inventory.yaml import InventoryModule as YamlInventory
 from ansible.plugins.inventory import BaseFileInventoryPlugin
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
-from freehold import paths, state_folders
+from freehold import paths
+from freehold.controller import state_folders
 from freehold.lab import layouts
 
 DOCUMENTATION = r"""

@@ -15,10 +15,10 @@ from ansible.plugins.inventory import BaseInventoryPlugin
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 from freehold import paths
-from freehold.fleet import Fleet
+from freehold.ansible_compat.deepcopy_patch import share_texts
+from freehold.controller.fleet import Fleet
+from freehold.controller.state_folders import lab_of
 from freehold.lab import ssh
-from freehold.shared_texts import share_texts
-from freehold.state_folders import lab_of
 
 DOCUMENTATION = r"""
 name: lab_state

@@ -9,7 +9,7 @@ from typing import Any
 from ansible.plugins.lookup import LookupBase
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
-from freehold import controller_state
+from freehold.controller import controller_state
 
 
 class LookupModule(LookupBase):

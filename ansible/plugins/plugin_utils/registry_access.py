@@ -14,7 +14,7 @@ from ansible.template import Templar
 from ansible import constants
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
-from freehold import registries, ssh_command
+from freehold.controller import registries, ssh_command
 
 # Ansible's configuration, environment and command line can also set these, by the names of the plugin's options.
 OPTIONS = {

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
-from freehold import image_names
+from freehold.service_data import image_names
 
 
 def with_usable_image(service: Mapping[str, Any]) -> bool:

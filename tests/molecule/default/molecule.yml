@@ -1,7 +1,7 @@
 ---
 # All roles share this scenario. The tests of a role are its molecule/default/converge.yml, verify.yml and, if it
 # depends on other roles, prepare.yml. Their hosts are a lab of their own, which all roles share. The role `fleet`
-# creates it from golden images. freehold/testing.py runs the tests and sets FREEHOLD_ROLE. To test one role, run
+# creates it from golden images. freehold/dev/testing.py runs the tests and sets FREEHOLD_ROLE. To test one role, run
 # `make test-roles ROLE=etcd`.
 #
 # When all roles are tested, FREEHOLD_SEQUENCE leaves out the steps `check` and `idempotence`, except in

@@ -1,0 +1,1 @@
+"""All use of Ansible's private API."""

@@ -1,0 +1,197 @@
+"""The commands for backups and restores."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import rich_click as click
+
+from freehold.commands.command import Command
+from freehold.commands.options import ADDRESSES, HOST_NAME, INVENTORY, JSON, USER
+from freehold.commands.parameters import Argument, OneOf, Option, Text
+
+PANEL = "Backups"
+CONFIRM = Option(
+    ["--confirm"],
+    envvar="CONFIRM",
+    default="",
+    example="production",
+    is_usual=False,
+    help="Name of the environment, so that nothing is asked.",
+)
+
+
+@click.command(
+    "backup",
+    cls=Command,
+    panel=PANEL,
+    params=[
+        Option(["--test"], envvar="TEST", is_flag=True, help="Also test a restore from each place."),
+        Option(["--sheet"], envvar="SHEET", is_flag=True, help="Only write the recovery sheet."),
+        Option(
+            ["--confirm"],
+            envvar="CONFIRM",
+            default="",
+            example="CODE",
+            is_usual=False,
+            help="Only confirm the recovery sheet, by its code.",
+        ),
+        INVENTORY,
+    ],
+)
+def _backup(inventory: str, test: bool, sheet: bool, confirm: str) -> None:
+    """Back up everything now, and write the recovery sheet if you have not confirmed it."""
+    from freehold.operations.backup import backups
+
+    if confirm:
+        backups.confirm(inventory, confirm)
+    elif sheet:
+        backups.write_sheet(backups.Backups(inventory))
+    else:
+        backups.make(inventory, test=test)
+
+
+@click.command("backups", cls=Command, panel=PANEL, params=[JSON, INVENTORY])
+def _backups(inventory: str, as_json: bool) -> int:
+    """Show the age and size of the backups, and the last tested restore.
+
+    It also tests whether the second place keeps what a host deletes. The exit status is 1 if a place has no backup
+    or cannot be read.
+    """
+    from freehold.operations.backup import backups
+
+    return backups.show(inventory, as_json=as_json)
+
+
+@click.command(
+    "restore",
+    cls=Command,
+    panel=PANEL,
+    params=[
+        Option(["--to"], envvar="TO", default="", example="2027-01-05 14:30", help="Time, by default in your zone."),
+        Option(["--in-place"], envvar="IN_PLACE", is_flag=True, help="Replace the running databases."),
+        Option(
+            ["--valkey"],
+            envvar="VALKEY",
+            type=Text("name", "([a-z][a-z0-9-]{0,39})?", "be the name of a service's Valkey, such as shop"),
+            default="",
+            example="shop",
+            is_usual=False,
+            help="Replace the keys of this service's Valkey instead.",
+        ),
+        Option(
+            ["--volume"],
+            envvar="VOLUME",
+            type=Text("name", "([a-z][a-z0-9-]{0,39})?", "be the name of a volume, such as uploads"),
+            default="",
+            example="uploads",
+            is_usual=False,
+            help="Replace the files of this volume instead.",
+        ),
+        Option(
+            ["--from", "place"],
+            envvar="FROM",
+            type=OneOf("place", lambda: ("buckets", "offsite")),
+            default="",
+            example="offsite",
+            is_usual=False,
+            help="Read only this place: buckets or offsite.",
+        ),
+        Option(
+            ["--host"],
+            envvar="HOST",
+            type=HOST_NAME,
+            default="",
+            example="node2",
+            is_usual=False,
+            help="Data host for the copy.",
+        ),
+        Option(
+            ["--remove"],
+            envvar="REMOVE",
+            type=OneOf("what", lambda: ("copy", "old")),
+            default="",
+            example="copy",
+            is_usual=False,
+            help="Only delete the copy (copy), or the data folders from before restores and upgrades (old).",
+        ),
+        CONFIRM,
+        INVENTORY,
+    ],
+)
+def _restore(
+    *,
+    inventory: str,
+    to: str,
+    in_place: bool,
+    valkey: str,
+    volume: str,
+    place: str,
+    host: str,
+    remove: str,
+    confirm: str,
+) -> None:
+    """Restore PostgreSQL to a point in time, as a read-only copy or in place."""
+    from freehold.operations.backup import restore
+
+    if bool(to) == bool(remove):
+        raise click.UsageError("Give either a time, or what to remove.")
+    if valkey and (remove or host):
+        raise click.UsageError("A Valkey has no copy: give only its name and a time.")
+    if volume and (valkey or remove or host or place):
+        raise click.UsageError("For a volume, give only its name and a time.")
+    if volume:
+        restore.volume(inventory, volume, restore.moment(to), confirm)
+    elif valkey:
+        restore.valkey(inventory, valkey, restore.moment(to), place, confirm)
+    elif remove:
+        restore.remove(inventory, remove, confirm)
+    elif in_place:
+        restore.in_place(inventory, restore.moment(to), place, confirm)
+    else:
+        restore.copy(inventory, restore.moment(to), place, host)
+
+
+@click.command(
+    "recover",
+    cls=Command,
+    panel=PANEL,
+    is_target=False,
+    params=[
+        Argument(
+            ["sheet"],
+            type=click.Path(dir_okay=False, resolve_path=True, path_type=Path),
+            example="recovery-sheet.yml",
+            help="File with the recovery sheet.",
+        ),
+        Option(
+            ["--hosts"],
+            type=ADDRESSES,
+            default="",
+            example="203.0.113.17,203.0.113.18,203.0.113.19",
+            help="Addresses of the new servers. Not needed if you have the inventory, and it describes them.",
+        ),
+        USER,
+        Option(["--vip"], default="", example="203.0.113.20", help="New virtual IP, or dns. By default, the old one."),
+        Option(
+            ["--as-of"],
+            default="",
+            example="2027-01-05 14:30",
+            is_usual=False,
+            help="First put the second place back to this time, from its versions. By default in your zone.",
+        ),
+        Option(["--confirm"], default="", example="production", is_usual=False, help=CONFIRM.help),
+    ],
+)
+def _recover(*, sheet: Path, hosts: str, user: str, vip: str, as_of: str, confirm: str) -> None:
+    """Rebuild a lost platform on empty servers, from its recovery sheet and the second place.
+
+    After an interruption, run it again: it continues where it stopped.
+    """
+    from freehold.operations.backup import recovery, restore
+
+    moment = int(restore.moment(as_of, "as_of")) if as_of else 0
+    recovery.recover(sheet, hosts.replace(",", " ").split(), user, vip, confirm, as_of=moment)
+
+
+COMMANDS = (_backup, _backups, _restore, _recover)

@@ -1,0 +1,71 @@
+"""The commands about requests that the edge refuses or answers itself."""
+
+from __future__ import annotations
+
+import rich_click as click
+
+from freehold.commands.command import Command
+from freehold.commands.options import INVENTORY, JSON, SINCE
+from freehold.commands.parameters import Argument, OneOf, Option, Text
+
+PANEL = "Operate"
+_ACTIONS = {"report": "Count the requests that the WAF blocked or would block, by service, field and rule."}
+_ACTION = Argument(
+    ["action"],
+    envvar="ACTION",
+    type=OneOf("action", lambda: _ACTIONS),
+    default="report",
+    example="report",
+    is_usual=False,
+    help="Always report.",
+)
+_LIFT = Option(["--lift"], envvar="LIFT", default="", example="192.0.2.7", help="Address whose ban ends.")
+_PATH = Option(
+    ["--path"],
+    envvar="URL_PATH",
+    type=Text("path", r"(/[A-Za-z0-9._~!$&()*+,;=:@%/-]*)?", "be the path of a URL, without a query"),
+    default="",
+    example="/v1/products/*",
+    help="Path of the responses, with any query. * is any text.",
+)
+_TAG = Option(
+    ["--tag"],
+    envvar="TAG",
+    type=Text("tag", r"[A-Za-z0-9._:/=-]*", "contain only letters, digits and ._:/=-"),
+    default="",
+    example="catalogue",
+    is_usual=False,
+    help="Word in the header Cache-Tag of the responses.",
+)
+
+
+@click.command("waf", cls=Command, panel=PANEL, params=[_ACTION, SINCE, JSON, INVENTORY])
+def _waf(inventory: str, action: str, since: str, as_json: bool) -> None:
+    """Show what the web application firewall blocked, or would have blocked."""
+    from freehold.operations.edge import waf_report
+
+    waf_report.show(inventory, since, as_json=as_json)
+
+
+@click.command("bans", cls=Command, panel=PANEL, params=[_LIFT, JSON, INVENTORY])
+def _bans(inventory: str, lift: str, as_json: bool) -> None:
+    """List the addresses that the edge has banned, or lift a ban."""
+    from freehold.operations.edge import bans
+
+    if lift:
+        bans.lift(inventory, lift)
+    else:
+        bans.show(inventory, as_json=as_json)
+
+
+@click.command("purge", cls=Command, panel=PANEL, params=[_PATH, _TAG, INVENTORY])
+def _purge(inventory: str, path: str, tag: str) -> None:
+    """Remove responses from the cache of all edge hosts, by path or by tag."""
+    from freehold.operations.edge import purge
+
+    if not (path or tag):
+        raise click.UsageError("Give a path or a tag. The path /* removes everything.")
+    purge.run(inventory, path, tag)
+
+
+COMMANDS = (_waf, _bans, _purge)

@@ -1,0 +1,125 @@
+"""The commands for planned work on a running platform."""
+
+from __future__ import annotations
+
+import rich_click as click
+
+from freehold.commands.command import Command, hint
+from freehold.commands.options import INVENTORY
+from freehold.commands.parameters import Argument, Number, Option
+
+PANEL = "Maintain"
+DOWNTIME = Option(
+    ["--allow-downtime", "downtime"],
+    envvar="ALLOW_DOWNTIME",
+    is_flag=True,
+    help="Also stop a host whose work no other host can take over.",
+)
+
+
+@click.command(
+    "update",
+    cls=Command,
+    panel=PANEL,
+    params=[
+        Option(["--check"], envvar="CHECK", is_flag=True, help="Only show what waits."),
+        Option(["--security"], envvar="SECURITY", is_flag=True, help="Install only security updates."),
+        Option(
+            ["--minutes"],
+            envvar="MINUTES",
+            type=Number(0),
+            default=0,
+            example="60",
+            is_usual=False,
+            help="Start no further host after this many minutes.",
+        ),
+        Option(["--restart"], envvar="RESTART", is_flag=True, help="Restart the platform on every host in any case."),
+        Option(["--reboot"], envvar="REBOOT", is_flag=True, help="Reboot every host in any case."),
+        DOWNTIME,
+        INVENTORY,
+    ],
+)
+def _update(
+    *, inventory: str, check: bool, security: bool, minutes: float, restart: bool, reboot: bool, downtime: bool
+) -> None:
+    """Install updates and reboot where needed, one host at a time, while users work.
+
+    It stops at the first failure. Run it again to continue.
+    """
+    from freehold.operations.platform import update
+
+    request = "reboot" if reboot else "restart" if restart else ""
+    update.update(inventory, update.Wishes(security, request, minutes, downtime), check=check)
+
+
+@click.command(
+    "drain",
+    cls=Command,
+    panel=PANEL,
+    params=[Argument(["host"], envvar="HOST", example="node1", help="Host to stop."), DOWNTIME, INVENTORY],
+)
+def _drain(inventory: str, host: str, downtime: bool) -> None:
+    """Give a host's work to the others and stop its services, so that you can repair or replace it."""
+    from freehold.operations.platform import up
+
+    up.play(inventory, "update", variables={"drain": host, "downtime": downtime})
+    print(f"{host} has no work. To bring it back, run: {hint('resume', inventory=inventory)}")
+
+
+@click.command("resume", cls=Command, panel=PANEL, params=[INVENTORY])
+def _resume(inventory: str) -> None:
+    """Bring a drained host back, and wait until it is in all its clusters."""
+    from freehold.operations.platform import up
+
+    up.play(inventory, "update", variables={"drain": ""})
+
+
+@click.command(
+    "replace-ca",
+    cls=Command,
+    panel=PANEL,
+    params=[
+        Option(["--pause"], envvar="PAUSE", is_flag=True, help="Stop when both authorities are trusted."),
+        DOWNTIME,
+        INVENTORY,
+    ],
+)
+def _replace_ca(inventory: str, pause: bool, downtime: bool) -> None:
+    """Replace the internal certificate authority and all its certificates, while users work.
+
+    After an interruption, run it again: it continues where it stopped.
+    """
+    from freehold.operations.security import authority
+
+    authority.replace(inventory, pause=pause, downtime=downtime)
+
+
+@click.command(
+    "upgrade-postgres",
+    cls=Command,
+    panel=PANEL,
+    params=[
+        Option(["--check"], envvar="CHECK", is_flag=True, help="Only install the packages and try it on the schemas."),
+        Option(
+            ["--abandon"],
+            envvar="ABANDON",
+            default="",
+            example="production",
+            is_usual=False,
+            help="Return to the data from before the upgrade, and lose later changes. Takes the environment's name.",
+        ),
+        INVENTORY,
+    ],
+)
+def _upgrade_postgres(inventory: str, check: bool, abandon: str) -> None:
+    """Convert the databases to the inventory's major version of PostgreSQL, a newer or an older one.
+
+    PostgreSQL stops meanwhile. After an interruption, run it again.
+    """
+    from freehold.operations.platform import up
+
+    up.play(inventory, "upgrade_postgres", variables={"trial": check, "abandon": abandon.strip()})
+    print("No check has failed." if check else "The databases have the version in topology_postgres_version.")
+
+
+COMMANDS = (_update, _drain, _resume, _replace_ca, _upgrade_postgres)

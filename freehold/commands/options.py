@@ -1,0 +1,52 @@
+"""Options and types that several commands share."""
+
+from __future__ import annotations
+
+import os
+
+import rich_click as click
+
+from freehold import paths
+from freehold.commands.parameters import OneOf, Option, Text
+
+
+def _inventories() -> list[str]:
+    return sorted(path.name for path in (paths.project() / "inventories").iterdir() if path.is_dir())
+
+
+class InventoryName(OneOf):
+    """A folder in inventories/, or one below these, such as `customers/shop`."""
+
+    def convert(self, value: str, param: click.Parameter | None, ctx: click.Context | None) -> str:
+        """Return the name. A shell that completes paths adds a slash."""
+        name = value.rstrip("/")
+        if name and paths.inventory(name).is_dir():
+            return name
+        return super().convert(name or '""', param, ctx)  # without a name, Ansible would read all inventories as one
+
+
+INVENTORY = Option(
+    ["--inventory"],
+    envvar="INVENTORY",
+    type=InventoryName("name", _inventories),
+    default=os.environ.get("FREEHOLD_INVENTORY") or "lab",
+    show_default=True,
+    example="production",
+    help="Folder in inventories/ that describes the hosts.",
+)
+# For commands that need none: scripts may give one to every command.
+ANY_INVENTORY = Option(["--inventory"], envvar="INVENTORY", type=INVENTORY.type, hidden=True, expose_value=False)
+JSON = Option(["--json", "as_json"], envvar="JSON", is_flag=True, help="Print JSON, for programs.")
+HOST_NAME = Text("name", r"[A-Za-z0-9.-]*", "contain only letters, digits, dots and hyphens")
+ADDRESSES = Text("addresses", r"[A-Za-z0-9.-]+([\s,]+[A-Za-z0-9.-]+)*", "be addresses with commas between them")
+USER = Option(["--user"], default="root", show_default=True, example="admin", help="SSH user on these servers.")
+SINCE = Option(
+    ["--since"],
+    envvar="SINCE",
+    type=Text("age", r"[0-9]+[smhd]", "be a number with s, m, h or d, such as 15m"),
+    default="1d",
+    show_default=True,
+    example="15m",
+    help="How far back to look.",
+)
+MAX_LOG_LINES = 20000

@@ -1,0 +1,115 @@
+"""The command `secrets`, for those of the platform and those of single services."""
+
+from __future__ import annotations
+
+import rich_click as click
+
+from freehold import paths
+from freehold.commands import maintenance as maintenance_commands
+from freehold.commands.command import Command
+from freehold.commands.options import INVENTORY
+from freehold.commands.parameters import Argument, Number, OneOf, Option
+from freehold.controller.progress import notes
+from freehold.errors import WrongValueError
+
+ACTIONS = {
+    "set": "Give a service a secret. Type the value when asked, or pipe it in.",
+    "list": "List the secrets of services and their versions, without values.",
+    "show": "Print a secret of a service. The hosts' logs record that.",
+    "unset": "Take a secret from a service.",
+    "rotate": "Give a secret of a service a random value. Without a service, replace the platform's passwords and keys "
+    "while users work; run that again after an interruption.",
+}
+
+
+@click.command(
+    "secrets",
+    cls=Command,
+    panel="Start",
+    params=[
+        Argument(
+            ["action"],
+            envvar="ACTION",
+            type=OneOf("action", lambda: ACTIONS),
+            default="",
+            example="rotate",
+            is_usual=False,
+            help="One of set, list, show, unset and rotate.",
+        ),
+        Argument(
+            ["service"],
+            envvar="SERVICE",
+            default="",
+            example="shop",
+            is_usual=False,
+            help="Service that has the secret.",
+        ),
+        Argument(
+            ["name"], envvar="SECRET", default="", example="STRIPE_KEY", is_usual=False, help="Name of the secret."
+        ),
+        Option(
+            ["--from-version", "version"],
+            envvar="FROM_VERSION",
+            type=Number(1, whole=True),
+            example="2",
+            is_usual=False,
+            help="Earlier version to show, or to set again.",
+        ),
+        Option(
+            ["--later"],
+            envvar="LATER",
+            is_flag=True,
+            is_usual=False,
+            help="Only change the vault. The next converge or deploy delivers the secret.",
+        ),
+        Option(
+            ["--confirm"],
+            envvar="CONFIRM",
+            default="",
+            example="CODE",
+            is_usual=False,
+            help="Code of the new recovery sheet, which `rotate` writes first if the backups have a second place.",
+        ),
+        maintenance_commands.DOWNTIME,
+        INVENTORY,
+    ],
+)
+def _secrets(
+    *,
+    inventory: str,
+    action: str,
+    service: str,
+    name: str,
+    version: int | None,
+    later: bool,
+    confirm: str,
+    downtime: bool,
+) -> None:
+    """Add missing secrets, or manage those of a service.
+
+    Without an action and for an inventory with a vault, print new secrets for you to add.
+    """
+    from freehold.controller import secrets
+    from freehold.operations.security import rotation
+    from freehold.operations.services import service_secrets
+
+    if version and action not in ("set", "show"):
+        raise WrongValueError("version", "works only with set and show")
+    if action == "list":
+        service_secrets.show_all(inventory, service)
+    elif action == "rotate" and not (service or name or later):
+        rotation.rotate(inventory, confirm, downtime=downtime)
+    elif action:
+        if not (service and name):
+            raise WrongValueError(
+                "name" if service else "service", f"is missing: {action} needs a service and a secret"
+            )
+        getattr(service_secrets.Named(inventory, service, name, version or 0, later), action)()
+    elif file := secrets.file(inventory):
+        made = secrets.generate(file)
+        notes.print(f"{paths.short(file)}: {', '.join(made) + ' added' if made else 'complete'}", markup=False)
+    else:
+        print(secrets.for_vault(inventory), end="")
+
+
+COMMAND = _secrets

@@ -1,0 +1,256 @@
+"""The commands that work on one service."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import rich_click as click
+from click.core import ParameterSource
+
+from freehold.commands import backup as backup_commands
+from freehold.commands.command import Command
+from freehold.commands.options import INVENTORY, JSON
+from freehold.commands.parameters import Argument, CommandLine, Option, Text
+from freehold.errors import WrongValueError
+from freehold.service_data import image_names
+
+PANEL = "Operate"
+# The playbook checks the digest itself.
+IMAGE = Text("image", r"[A-Za-z0-9][\w.:/-]*(@sha256:\w+)?", f"be {image_names.FORMS}")
+
+
+@click.command(
+    "shell",
+    cls=Command,
+    panel=PANEL,
+    params=[
+        Argument(["service"], envvar="SERVICE", example="hello", help="Service whose replica to enter."),
+        Argument(
+            ["words"],
+            envvar="RUN",
+            type=CommandLine(),
+            nargs=-1,
+            metavar="[COMMAND]...",
+            example="ls /tmp",
+            is_usual=False,
+            help="Command to run there instead of a shell.",
+        ),
+        Option(
+            ["--host"],
+            envvar="HOST",
+            default="",
+            example="node1",
+            is_usual=False,
+            help="App host to use. The default is the first one with a replica.",
+        ),
+        INVENTORY,
+    ],
+)
+def _shell(inventory: str, service: str, host: str, words: tuple[str, ...]) -> int:
+    """Open a shell in a replica of a service, or run a command there.
+
+    Put options of that command behind `--`. The exit status is the command's.
+    """
+    from freehold.operations.services import remote
+
+    return remote.shell(inventory, service, host, words)
+
+
+@click.command(
+    "run",
+    cls=Command,
+    panel=PANEL,
+    params=[
+        Argument(["service"], envvar="SERVICE", example="shop", help="Service whose image and settings to use."),
+        Argument(
+            ["words"],
+            envvar="RUN",
+            type=CommandLine(),
+            nargs=-1,
+            metavar="[COMMAND]...",
+            example="python manage.py migrate",
+            help="Command to run instead of a shell.",
+        ),
+        Option(
+            ["--schedule"],
+            envvar="SCHEDULE",
+            default="",
+            example="report",
+            is_usual=False,
+            help="Run this schedule of the service at once.",
+        ),
+        INVENTORY,
+    ],
+)
+def _run(inventory: str, service: str, schedule: str, words: tuple[str, ...]) -> int:
+    """Run a command in a new container of a service, as the owner of its database.
+
+    Put options of that command behind `--`. The exit status is the command's.
+    """
+    from freehold.operations.services import remote
+
+    if words and schedule:
+        raise click.UsageError("Give a command or a schedule, not both.")
+    return remote.run(inventory, service, words, schedule)
+
+
+@click.command(
+    "deploy",
+    cls=Command,
+    panel=PANEL,
+    params=[
+        Argument(
+            ["service"], envvar="SERVICE", default="", example="hello", help="Service, or several that share the image."
+        ),
+        Argument(
+            ["image"],
+            envvar="IMAGE",
+            type=IMAGE,
+            default="",
+            example="hello",
+            help="Name for the archive's image, REGISTRY/REPOSITORY:TAG, or REPOSITORY@sha256:DIGEST.",
+        ),
+        Option(
+            ["--archive"],
+            envvar="ARCHIVE",
+            type=click.Path(resolve_path=True),
+            example="hello.tar",
+            help="OCI archive with the image. Not needed if a registry has the image.",
+        ),
+        Option(["--canary"], envvar="CANARY", is_flag=True, help="Try the image on one host first."),
+        Option(
+            ["--compose"],
+            envvar="COMPOSE",
+            type=click.Path(resolve_path=True, path_type=Path),
+            default=".",
+            example="../shop",
+            is_usual=False,
+            help="Compose file to deploy instead of one service, or its folder. The default is the current folder.",
+        ),
+        Option(["--check"], envvar="CHECK", is_flag=True, is_usual=False, help="Only print the plan for that file."),
+        Option(["--yes"], envvar="YES", is_flag=True, is_usual=False, help="Agree to that plan without a question."),
+        INVENTORY,
+    ],
+)
+def _deploy(
+    *,
+    inventory: str,
+    service: str,
+    image: str,
+    archive: str | None,
+    canary: bool,
+    compose: Path,
+    check: bool,
+    yes: bool,
+) -> int:
+    """Deploy an image of a service, or a Compose file, one host after the other."""
+    from freehold.compose import deploy
+    from freehold.operations.platform import up
+
+    if not (service or image or archive or canary):
+        return deploy.run(inventory, compose, check=check, yes=yes)
+    context = click.get_current_context()
+    assert context is not None
+    if not (service and image):
+        missing = next(one for one in context.command.params if one.name == ("image" if service else "service"))
+        raise click.MissingParameter(ctx=context, param=missing)
+    if check or context.get_parameter_source("compose") == ParameterSource.COMMANDLINE:
+        raise WrongValueError("check" if check else "compose", "works only without a service and an image")
+    named = {"archive": archive} if archive else {}
+    up.play(inventory, "deploy", variables={"service": service, "image": image, "canary": canary, **named})
+    return 0
+
+
+@click.command(
+    "deploy-key",
+    cls=Command,
+    panel=PANEL,
+    params=[
+        Argument(["service"], envvar="SERVICE", example="hello", help="Service, or several that share the image."),
+        Argument(
+            ["key"],
+            envvar="KEY",
+            type=click.Path(resolve_path=True, path_type=Path),
+            example="ci.pub",
+            help="Public SSH key of the CI job.",
+        ),
+        INVENTORY,
+    ],
+)
+def _deploy_key(inventory: str, service: str, key: Path) -> None:
+    """Print a line for authorized_keys, with which a CI job can deploy one service through this machine."""
+    from freehold.operations.deploys import deploy_keys
+
+    print(deploy_keys.line(inventory, service, key))
+
+
+@click.command(
+    "history",
+    cls=Command,
+    panel=PANEL,
+    params=[
+        Argument(["service"], envvar="SERVICE", default="", example="orders-api", help="Only this service."),
+        JSON,
+        INVENTORY,
+    ],
+)
+def _history(inventory: str, service: str, as_json: bool) -> None:
+    """Show the deploys of services, and the command that restores the previous image."""
+    from freehold.operations.deploys import history
+
+    history.show(inventory, service, as_json=as_json)
+
+
+_DATABASE_USER = Argument(["service"], envvar="SERVICE", example="shop", help="Service that needs postgres.")
+
+
+@click.command("psql", cls=Command, panel=PANEL, params=[_DATABASE_USER, INVENTORY])
+def _psql(inventory: str, service: str) -> int:
+    """Open psql in the database of a service, as its owner."""
+    from freehold.operations.services import databases
+
+    return databases.psql(inventory, service)
+
+
+@click.command(
+    "import",
+    cls=Command,
+    panel=PANEL,
+    params=[
+        _DATABASE_USER,
+        Argument(["file"], envvar="FILE", example="dump.sql", help="SQL or pg_dump's custom format, also with gzip."),
+        INVENTORY,
+    ],
+)
+def _import(inventory: str, service: str, file: str) -> None:
+    """Load a dump into the database of a service, in one transaction."""
+    from freehold.operations.services import databases
+
+    databases.load(inventory, service, Path(file))
+
+
+@click.command(
+    "remove",
+    cls=Command,
+    panel=PANEL,
+    params=[
+        Argument(
+            ["service"],
+            envvar="SERVICE",
+            type=Text("service", "[a-z][a-z0-9-]{0,39}", "be the name of a service, such as shop"),
+            example="shop",
+            help="Service that you have removed from the inventory.",
+        ),
+        Option(["--delete-data"], envvar="DELETE_DATA", is_flag=True, help="Also delete its data, after asking."),
+        backup_commands.CONFIRM,
+        INVENTORY,
+    ],
+)
+def _remove(inventory: str, service: str, delete_data: bool, confirm: str) -> None:
+    """Stop a service that is no longer in the inventory. Its data stays, unless you ask to delete it."""
+    from freehold.operations.services import service_removal
+
+    service_removal.remove(inventory, service, delete_data=delete_data, confirm=confirm)
+
+
+COMMANDS = (_shell, _run, _deploy, _deploy_key, _history, _psql, _import, _remove)

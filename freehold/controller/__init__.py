@@ -1,0 +1,1 @@
+"""What all operations build on: playbooks, SSH, secrets, the state folder and terminal output."""

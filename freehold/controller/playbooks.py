@@ -1,0 +1,250 @@
+"""Run Ansible for a person: a counter of tasks while it runs, the recap afterwards, the output in a log."""
+
+from __future__ import annotations
+
+import json
+import locale
+import os
+import re
+import subprocess
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+from freehold import paths
+from freehold.controller import ssh_command, state_folders
+from freehold.controller.progress import CommandError, Phase
+from freehold.errors import UserError, WrongValueError
+
+TASK = re.compile(r"^(?:TASK|RUNNING HANDLER) \[(.*)\] \**$")
+# The heading above comes only with a task's first result. This line comes at its start, also if it is then skipped.
+STARTED = re.compile(r"^ \[started (?:TASK|HANDLER): (.*) on \S+\]$")
+FAILURE = re.compile(r"^(?:fatal|failed): \[([^]]+?)(?: -> ([^](]+)[^]]*)?\].*=> ?(.*)$")
+RECAP = re.compile(r"^(\S+) +: ok=(\d+) +changed=(\d+) +unreachable=(\d+) +failed=(\d+) +skipped=(\d+)")
+# Lines about other playbooks and operators, and the warnings of validate.yml and preflight.yml.
+NOTICES = ("Waiting for ", "Updated from the hosts", "Not locked ", "[WARNING]: Memory ", "[WARNING]: Alerts ")
+# The output that these patterns expect, whatever the user's environment asks for.
+PLAIN_OUTPUT = {
+    "ANSIBLE_FORCE_COLOR": "0",
+    "ANSIBLE_NOCOLOR": "1",
+    "ANSIBLE_NOCOWS": "1",
+    "ANSIBLE_STDOUT_CALLBACK": "default",
+}
+
+
+class InventoryError(UserError):
+    """The inventory cannot be read; the text is Ansible's own."""
+
+
+class NoHostError(InventoryError):
+    """The inventory has no such host or group."""
+
+
+@dataclass(frozen=True)
+class HostRecap:
+    """What a playbook did on a host, as Ansible counts it."""
+
+    ok: int
+    changed: int
+    unreachable: int
+    failed: int
+    skipped: int
+
+    @property
+    def tasks(self) -> int:
+        """Return how many tasks the host saw, whatever became of them."""
+        return self.ok + self.failed + self.skipped
+
+
+@dataclass
+class _Output:
+    """Follows what ansible-playbook prints: tasks, failures with their hosts, the recap."""
+
+    phase: Phase
+    tasks: int = 0
+    hosts: dict[str, HostRecap] = field(default_factory=dict)
+    failures: dict[str, list[str]] = field(default_factory=dict)
+    _task: str = ""
+    _host: str = ""
+    _block: list[str] = field(default_factory=list)
+
+    def __call__(self, line: str) -> None:
+        """Take one line."""
+        started = STARTED.match(line)
+        if self._host and (started or not line.startswith(" ")):
+            self._end_of_failure()
+        if started:
+            self.phase.text = started[1]
+        elif task := TASK.match(line):
+            self.tasks, self._task = self.tasks + 1, task[1]
+            self.phase.step(task[1])
+        elif failure := FAILURE.match(line):
+            host, delegate, text = failure.groups()
+            self._host, self._block = host if delegate in (None, "localhost") else delegate, [text]
+        elif recap := RECAP.match(line):
+            self.hosts[recap[1]] = HostRecap(*(int(number) for number in recap.groups()[1:]))
+        elif self._host:
+            self._block.append(line)
+        elif line.startswith(NOTICES):
+            self.phase.announce(line.strip())
+
+    def _end_of_failure(self) -> None:
+        result = yaml.safe_load("\n".join(self._block)) or {}
+        parts = [str(result.get(key, "")).strip() for key in ("msg", "stderr")] if isinstance(result, dict) else []
+        text = "\n".join(part for part in parts if part) or "\n".join(self._block)
+        self.failures.setdefault(f"{self._task}\n{text}", []).append(self._host)
+        self._host = ""
+
+    def summary(self) -> str:
+        """Return each failure once, with its task and the hosts that it befell."""
+        return "\n\n".join(f"{', '.join(hosts)}: {text}" for text, hosts in self.failures.items())
+
+
+def environment(**changes: str) -> dict[str, str]:
+    """Return the environment for Ansible's programs: plain output, this project's configuration."""
+    project = paths.project()
+    settings = {**PLAIN_OUTPUT, "ANSIBLE_CONFIG": str(project / "ansible.cfg"), paths.VARIABLE: str(project)}
+    if not _has_utf8_locale():
+        settings["LC_ALL"] = "C.UTF-8"
+    if roles := os.environ.get("ANSIBLE_ROLES_PATH"):
+        settings["ANSIBLE_ROLES_PATH"] = f"{paths.ROLES}{os.pathsep}{roles}"
+    if project != paths.HOME:
+        # Inventories that were copied from a checkout name their plugin without its collection.
+        settings["ANSIBLE_INVENTORY_PLUGINS"] = str(paths.COLLECTION / "plugins" / "inventory")
+    return {**os.environ, **settings, **changes}
+
+
+def _has_utf8_locale() -> bool:
+    """Return whether the user's locale is installed and uses UTF-8. Ansible refuses to start otherwise."""
+    before = locale.setlocale(locale.LC_ALL)
+    try:
+        locale.setlocale(locale.LC_ALL, "")
+        return locale.nl_langinfo(locale.CODESET) == "UTF-8"
+    except locale.Error:
+        return False
+    finally:
+        locale.setlocale(locale.LC_ALL, before)
+
+
+def playbook(name: str) -> str:
+    """Return what ansible-playbook calls a playbook: its file in the clone, or its name in the collection elsewhere."""
+    return f"ansible/{name}.yml" if paths.project() == paths.HOME else f"freehold.platform.{name}"
+
+
+def run(
+    name: str, inventory: str, phase: Phase, log: Path, *arguments: str, env: dict[str, str] | None = None
+) -> dict[str, HostRecap]:
+    """Run a playbook and return its recap by host; raises CommandError where it fails.
+
+    The bar's length is the number of tasks that the same playbook took the last time on this machine.
+    """
+    variant = "-".join(a for a in arguments if "{" not in a).replace("/", "_")[-40:]
+    file = paths.cache_folder() / "tasks" / f"{name}.{variant}"
+    phase.done, phase.total = 0, int(file.read_text()) if file.exists() else 0
+    output = _Output(phase)
+    command = ["ansible-playbook", "-i", f"inventories/{inventory}", *arguments, playbook(name)]
+    env = environment(**(env or {})) | {"ANSIBLE_SHOW_PER_HOST_START": "1"}
+    try:
+        phase.run(command, log, env=env, cwd=paths.project(), on_line=output, unlogged=STARTED)
+    except CommandError as error:
+        raise CommandError(error.command, error.command_status, error.log, output.summary()) from None
+    file.parent.mkdir(parents=True, exist_ok=True)
+    file.write_text(str(output.tasks))
+    phase.total, phase.text = 0, f"tasks on {len(output.hosts)} hosts"
+    if name == "validate" and (warning := state_folders.warning(paths.inventory(inventory))):
+        phase.announce(warning)
+    return output.hosts
+
+
+def ask(inventory: str, hosts: str, module: str, arguments: str, *, become: bool = True) -> dict[str, dict[str, Any]]:
+    """Return what a module answers on each host, those that fail or cannot be reached included.
+
+    Raises InventoryError where the inventory cannot be read or has no such host.
+    """
+    become_or_not = ["--become"] if become else []
+    return _answers(inventory, hosts, ["ansible", hosts, "-m", module, "-a", arguments, *become_or_not])
+
+
+def ask_servers(hosts: list[str], user: str, module: str, arguments: str) -> dict[str, dict[str, Any]]:
+    """Return what a module answers on servers that no inventory describes."""
+    command = ["ansible", "all", "-u", user, "--become", "-m", module, "-a", arguments]
+    return _answers_of(",".join([*hosts, ""]), "all", command)
+
+
+def answer_of_server(host: str, user: str, name: str, *arguments: str) -> dict[str, Any]:
+    """Return what the last task of a playbook returned on such a server, or the task that failed."""
+    return _answers_of(f"{host},", "all", ["ansible-playbook", "-u", user, *arguments, playbook(name)])[host]
+
+
+def variables(
+    inventory: str, hosts: str, *names: str, given: Mapping[str, object] | None = None
+) -> dict[str, dict[str, Any]]:
+    """Return variables of hosts as a play would see them; one that is not defined is an empty text.
+
+    `given` overrides variables of the inventory. It must have no secret, because other users can see a command line.
+
+    Raises InventoryError if the inventory cannot be read, has no such host, or has a variable that cannot be evaluated.
+    """
+    asked = json.dumps({**(given or {}), "asked_hosts": hosts, "asked_names": names})
+    answers = _answers(inventory, hosts, ["ansible-playbook", "-e", asked, playbook("variables")])
+    for host, answer in answers.items():
+        if answer.get("failed"):
+            raise InventoryError(f"inventories/{inventory}, {host}: {answer['msg']}")
+    return {host: answer["msg"] for host, answer in answers.items()}
+
+
+def services(inventory: str) -> dict[str, dict[str, Any]]:
+    """Return the entries of the services with all their keys, by name."""
+    listed = next(iter(variables(inventory, "all[0]", "topology_services").values()))["topology_services"]
+    return {one["name"]: one for one in listed}
+
+
+def service(inventory: str, name: str) -> dict[str, Any]:
+    """Return the entry of a service that the user named."""
+    if name not in (known := services(inventory)):
+        raise WrongValueError("service", f"must be one of {', '.join(known)} (it is {name})")
+    return known[name]
+
+
+def answers(inventory: str, hosts: str, name: str, *arguments: str) -> dict[str, dict[str, Any]]:
+    """Return what the last task of a playbook returned on each of its hosts, with the reason in `msg` if it failed.
+
+    `hosts` must be the hosts of the playbook. Raises InventoryError if the inventory cannot be read or lacks them.
+    """
+    return _answers(inventory, hosts, ["ansible-playbook", *arguments, playbook(name)])
+
+
+def log_ins(inventory: str, hosts: str) -> dict[str, list[str]]:
+    """Return for each host the command that logs in to it, as Ansible does; the last word is the address."""
+    found = variables(inventory, hosts, *ssh_command.VARIABLES)
+    return {host: ssh_command.of(host, found[host]) for host in sorted(found)}
+
+
+def _answers(inventory: str, hosts: str, command: list[str]) -> dict[str, dict[str, Any]]:
+    """Return what the last task of a command of Ansible's answered on each host of an inventory."""
+    return _answers_of(f"inventories/{inventory}", hosts, command)
+
+
+def _answers_of(source: str, hosts: str, command: list[str]) -> dict[str, dict[str, Any]]:
+    """Return the same for an inventory's folder, or for addresses that end with a comma."""
+    env = environment(ANSIBLE_STDOUT_CALLBACK="ansible.posix.json", ANSIBLE_LOAD_CALLBACK_PLUGINS="1")
+    for name in ("ANSIBLE_CALLBACKS_ENABLED", "ANSIBLE_DEBUG", "ANSIBLE_VERBOSITY"):
+        env.pop(name, None)  # their lines would be mixed into the JSON
+    if source.endswith(","):
+        env.pop("ANSIBLE_VAULT_PASSWORD_FILE", None)  # `freehold init` creates the file later
+    full = [command[0], "-i", source, *command[1:]]
+    printed = subprocess.run(full, capture_output=True, text=True, check=False, env=env, cwd=paths.project())
+    try:
+        plays = json.loads(printed.stdout)["plays"]
+    except json.JSONDecodeError:
+        raise InventoryError(f"{source}, hosts {hosts}: {printed.stderr.strip()}") from None
+    answers: dict[str, dict[str, Any]] = {}
+    for play in plays:
+        for task in play["tasks"]:
+            answers |= {host: new for host, new in task["hosts"].items() if not answers.get(host, {}).get("failed")}
+    if not answers:
+        raise NoHostError(f"{source} has no host {hosts}.")
+    return answers

@@ -1,0 +1,1 @@
+"""Compare the monthly cost of an inventory with that of managed services on AWS."""

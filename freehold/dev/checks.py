@@ -1,0 +1,126 @@
+"""Checks: commands that test something. Run some at a time, and sum up what passed and what failed."""
+
+from __future__ import annotations
+
+import re
+import xml.etree.ElementTree as ET
+from collections.abc import Iterable
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Self
+
+from freehold import paths
+from freehold.controller.progress import CommandError, Phase, console, notes
+
+BUILD = paths.HOME / "build"
+LOGS = BUILD / "log"
+FATAL = re.compile(r"^ *fatal: ", re.MULTILINE)
+COMPLAINT = 600  # characters of what a test that failed says
+
+
+@dataclass
+class Result:
+    """What a tier, or a part of one, came to."""
+
+    passed: int = 0
+    failed: int = 0
+    skipped: list[tuple[str, str]] = field(default_factory=list)
+    complaints: list[tuple[str, str]] = field(default_factory=list)  # of tests that failed
+
+    def __iadd__(self, other: Result) -> Self:
+        """Add the counts of another result."""
+        self.passed, self.failed = self.passed + other.passed, self.failed + other.failed
+        self.skipped += other.skipped
+        self.complaints += other.complaints
+        return self
+
+
+@dataclass
+class Check:
+    """One command of a tier. A pytest run counts its tests, anything else one.
+
+    A patient one lets others of its session go first.
+    """
+
+    name: str
+    command: list[str]
+    env: dict[str, str] | None = None
+    is_pytest: bool = False
+    cwd: str = "."
+    is_patient: bool = False
+
+    def run(self, current: Phase) -> Result:
+        """Run it, and print the end of its output where it fails."""
+        log = LOGS / f"{self.name.replace(' ', '-').replace('/', '-')}.log"
+        report = log.with_suffix(".xml")
+        report.unlink(missing_ok=True)
+        command = [*self.command, f"--junitxml={report}"] if self.is_pytest else self.command
+        command = ["nice", "-n", "19", *command] if self.is_patient else command
+        failed = ""
+        try:
+            current.run(command, log, env=self.env, cwd=paths.HOME / self.cwd)
+        except CommandError as error:
+            failed = _cause(log.read_text(errors="replace")) or "It said nothing."
+            notes.print(f"--- {self.name}\n{error}", markup=False)
+        current.step(self.name)
+        if self.is_pytest and report.exists():
+            return _read_junit(report, bool(failed))
+        return Result(failed=1, complaints=[(self.name, failed)]) if failed else Result(passed=1)
+
+
+def pytest(name: str, suites: Iterable[str], env: dict[str, str] | None = None) -> Check:
+    """Return a check that runs pytest over some files or folders."""
+    return Check(name, ["pytest", "--quiet", "-p", "no:cacheprovider", *suites], env, is_pytest=True)
+
+
+def _cause(output: str) -> str:
+    """Return what says why a command failed: of a playbook the task that did first, of anything else its last words."""
+    return _failed_task(output) or output[-COMPLAINT:]
+
+
+def _failed_task(output: str) -> str:
+    """Return the output of a playbook from the first task that failed, or an empty text if none did."""
+    fatal = FATAL.search(output)  # indented where pytest quotes it
+    return output[max(output.rfind("TASK [", 0, fatal.start()), 0) :] if fatal else ""
+
+
+def _read_junit(report: Path, failed: bool) -> Result:
+    result = Result()
+    for case in ET.parse(report).iter("testcase"):  # noqa: S314  (pytest has just written it)
+        name = f"{case.get('classname')}.{case.get('name')}"
+        complaint = next((found for found in map(case.find, ("failure", "error")) if found is not None), None)
+        skip = case.find("skipped")
+        if skip is not None:
+            result.skipped.append((name, skip.get("message", "")))
+        elif complaint is not None:
+            result.failed += 1
+            message = complaint.get("message", "")
+            result.complaints.append((name, _failed_task(message) or message))
+        else:
+            result.passed += 1
+    if failed and not result.failed:
+        result.failed = 1
+        result.complaints.append((report.stem, "pytest failed, and none of its tests did"))
+    return result
+
+
+def run_checks(checks: list[Check], current: Phase, at_once: int = 2) -> Result:
+    """Run checks, some at a time, and return their sum."""
+    current.total, current.text = len(checks), ""
+    total = Result()
+    with ThreadPoolExecutor(at_once) as pool:
+        for result in pool.map(lambda check: check.run(current), checks):
+            total += result
+    return total
+
+
+def summarise(total: Result, lines: Iterable[str]) -> None:
+    """Print a line for each tier or part, what was skipped and what failed."""
+    console.print("\n".join(["", *lines]), markup=False)
+    for name, reason in total.skipped:
+        console.print(f"skipped: {name}: {reason}", markup=False)
+    # The last that is printed, and each in a line: of a long output people are shown the end.
+    for name, complaint in total.complaints:
+        console.print(f"failed: {name}: {' '.join(complaint.split())[:COMPLAINT]}", markup=False, soft_wrap=True)
+    console.print(f"{total.passed} passed, {total.failed} failed, {len(total.skipped)} skipped", markup=False)

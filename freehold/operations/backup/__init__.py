@@ -1,0 +1,1 @@
+"""Back up, restore, and recover from off-site storage."""

@@ -1,0 +1,40 @@
+"""Run the program that backs up and restores the volumes of services, on their hosts."""
+
+from __future__ import annotations
+
+import shlex
+from typing import Any
+
+from freehold.controller import playbooks
+
+PROGRAM = "/usr/local/lib/freehold/replicas/volumes.py"
+
+
+def hosts(inventory: str) -> dict[str, str]:
+    """Return the host of each volume."""
+    names = ("groups", "topology_services", "topology_needs")
+    found: dict[str, Any] = next(iter(playbooks.variables(inventory, "app[0]", *names).values()))
+    groups = {one["name"]: found["groups"].get(one["hosts"], []) for one in found["topology_services"]}
+    return {
+        name: host for name, users in found["topology_needs"]["used_by"]["volume"].items() for host in groups[users[0]]
+    }
+
+
+def ask(inventory: str, host: str, *words: str) -> tuple[str, str]:
+    """Return what the program printed on a host, and its error if it failed."""
+    said = playbooks.ask(inventory, host, "ansible.builtin.command", shlex.join([PROGRAM, *words]))[host]
+    return said.get("stdout", ""), "" if said.get("rc") == 0 else str(said.get("stderr") or said.get("msg"))
+
+
+def back_up(inventory: str) -> dict[str, dict[str, str]]:
+    """Back up every volume. Return the error of each, or an empty text, by host and `PART PLACE`."""
+    wanted, results = hosts(inventory), {}
+    for host in sorted(set(wanted.values())):
+        printed, error = ask(inventory, host, "back-up")
+        error = error or "This host does not have it yet. Run `make converge` first."
+        results[host] = {
+            f"volume-{name} buckets": "" if name in printed.split() else error
+            for name in wanted
+            if wanted[name] == host
+        }
+    return results

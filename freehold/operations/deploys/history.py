@@ -1,0 +1,83 @@
+"""`history`: which image each service ran since when, who changed it, and how to go back."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import asdict, dataclass
+
+from freehold.commands.command import hint
+from freehold.controller import playbooks
+from freehold.controller.progress import console, notes
+from freehold.errors import NoAnswerError, UserError, WrongValueError
+
+HOSTS = "app"
+
+
+@dataclass(frozen=True)
+class Change:
+    """A service got another image. What ran before histories were kept has no time and no name."""
+
+    at: str
+    by: str
+    image: str
+
+
+@dataclass(frozen=True)
+class History:
+    """A service's image, and its changes, the newest last."""
+
+    image: str
+    changes: list[Change]
+
+    @property
+    def previous(self) -> str:
+        """Return the last image that was another one."""
+        return next((change.image for change in reversed(self.changes) if change.image != self.image), "")
+
+
+def show(inventory: str, service: str, *, as_json: bool = False) -> None:
+    """Print the changes of a service's image, or of all services'.
+
+    Raises UserError where the record cannot be read, and WrongValueError where there is no such service.
+    """
+    found = read(inventory)
+    if service and service not in found:
+        known = ", ".join(found) or "none yet"
+        raise WrongValueError("service", f"must be a service that was deployed: {known} (it is {service})")
+    histories = {service: found[service]} if service else found
+    if as_json:
+        print(json.dumps({name: asdict(history) for name, history in histories.items()}, indent=2))
+    else:
+        _print(inventory, histories)
+
+
+def read(inventory: str) -> dict[str, History]:
+    """Return the histories of all services, by name."""
+    answers = playbooks.answers(inventory, HOSTS, "history")
+    record = next((answer for answer in answers.values() if "histories" in answer), None)
+    if record is None:
+        for host, answer in answers.items():
+            notes.print(f"{host}: {answer.get('msg', 'does not answer')}", markup=False)
+        unreachable = all(answer.get("unreachable") for answer in answers.values())
+        raise (NoAnswerError if unreachable else UserError)("The history of the services cannot be read.")
+    images: dict[str, str] = record["images"]
+    return {name: _history(images[name], record["histories"][name]) for name in sorted(images)}
+
+
+def _history(image: str, entries: list[dict[str, str]]) -> History:
+    first = entries[0]["before"] if entries else image
+    unknown = [Change("", "", first)] if first else []
+    return History(image, unknown + [Change(entry["at"], entry.get("by") or "", entry["image"]) for entry in entries])
+
+
+def _print(inventory: str, histories: dict[str, History]) -> None:
+    lines = [f"{'since (UTC)':<19}  {'by':<10} {'service':<16} image"]
+    changes = [(change, name) for name, history in histories.items() for change in history.changes]
+    for change, name in sorted(changes, key=lambda item: item[0].at):
+        lines.append(f"{change.at[:19].replace('T', ' '):<19}  {change.by or 'unknown':<10} {name:<16} {change.image}")
+    for name, history in histories.items():
+        lines.append(f"{name} runs {history.image or 'nothing yet'}")
+        if history.previous:
+            deploy = hint("deploy", service=name, image=history.previous, inventory=inventory)
+            lines.append(f"  to restore the previous image: {deploy}")
+    console.print("\n".join(lines), markup=False)

@@ -1,0 +1,1 @@
+"""Bans, cache purges and WAF reports of the edge hosts."""

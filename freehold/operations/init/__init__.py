@@ -1,0 +1,1 @@
+"""Create a project, and an inventory for existing servers."""

@@ -1,0 +1,1 @@
+"""Show the status and the logs of the platform."""

@@ -1,0 +1,190 @@
+"""`status --go-live`: the checks of docs/how-to/go-live.md that a program can do."""
+
+from __future__ import annotations
+
+import http.client
+import json
+import ssl
+import time
+import urllib.error
+from collections.abc import Mapping
+from dataclasses import asdict, dataclass
+from ipaddress import ip_network
+from typing import Any
+
+from freehold.controller import playbooks, site_proxy
+from freehold.controller.progress import console
+from freehold.errors import FAILED, NO_ANSWER, UserError
+from freehold.operations.backup import recovery_sheet
+from freehold.operations.backup.backup_protection import State
+from freehold.operations.backup.backups import Backups
+from freehold.operations.monitoring import status
+
+PAGE = "docs/how-to/go-live.md"
+DATA_HOSTS = 3
+# Restores are tested every night.
+TESTED_HOURS = 48
+# When the host started, and when Freehold was installed there.
+BOOTED = "systemctl show --property=UserspaceTimestamp --value --timestamp=unix; stat --format=%W /etc/freehold/pki"
+SNAPSHOTS = "SFTP cannot show this. Check that its server makes snapshots that the user of the backups cannot delete"
+QUOTAS = ("patroni_default_quota_mb", "swift_default_quota_mb", "rabbitmq_queue_quota_mb")
+VARIABLES = (
+    *("zone", "group_names", "fleet_provider", "topology_url", "topology_tier_networks", "topology_application"),
+    *("alertmanager_receivers", "alertmanager_dead_mans_switch_url", "haproxy_ban_after", "base_automatic_updates"),
+    *("keycloak_sign_up", "keycloak_operators_second_factor", "keycloak_own_audiences"),
+    *QUOTAS,
+    *recovery_sheet.VARIABLES,
+)
+
+Hosts = Mapping[str, Mapping[str, Any]]
+
+
+@dataclass(frozen=True)
+class Check:
+    """A row of the checklist. `problem` says what to do, and is empty unless the check has failed.
+
+    `by_hand` says what the user must check, if no program can.
+    """
+
+    name: str
+    problem: str
+    by_hand: str = ""
+
+    def __str__(self) -> str:
+        """Return a line for the user."""
+        if self.problem:
+            return f"wrong: {self.name}: {self.problem}"
+        return f"check: {self.name}: {self.by_hand}" if self.by_hand else f"ok:    {self.name}"
+
+
+def show(inventory: str, *, as_json: bool) -> int:
+    """Print the result of each check, and return the exit status."""
+    found, hosts = status.read(inventory), playbooks.variables(inventory, "all", *VARIABLES)
+    first = next(iter(hosts.values()))
+    checks = [
+        Check("health", "; ".join([*found.problems, *(f"the alert {name} fires" for name in found.alerts or [])])),
+        Check("certificate", _certificate(inventory, first["topology_url"])),
+        *_backups(inventory, first),
+        Check("reboot", _reboots(inventory)),
+        *of_inventory(hosts),
+    ]
+    is_ready = not any(check.problem for check in checks)
+    if as_json:
+        print(json.dumps({"ready": is_ready, "checks": [asdict(check) for check in checks]}, indent=2))
+    else:
+        for check in checks:
+            console.print(str(check), markup=False)
+        console.print(f"\n{PAGE} explains these checks, and lists those that only you can do.", markup=False)
+    return NO_ANSWER if found.exit_status == NO_ANSWER else 0 if is_ready else FAILED
+
+
+def of_inventory(hosts: Hosts) -> list[Check]:
+    """Return the checks that need only the `VARIABLES` of the hosts. One that the inventory does not set is empty."""
+    first = next(iter(hosts.values()))
+
+    def of(group: str) -> Mapping[str, Any]:
+        return next((one for one in hosts.values() if group in one["group_names"]), first)
+
+    def turned_on(group: str, name: str) -> str:
+        return "" if _is_true(of(group)[name]) else f"set {name}: true"
+
+    alerting, logins, has_shop = of("alertmanager"), of("identity"), bool(first["topology_application"])
+    is_heard = any("critical" in one["severities"] for one in alerting["alertmanager_receivers"] or [])
+    # Without the variable anybody can sign up. With the shop, `init` has written true without asking.
+    is_chosen = logins["keycloak_sign_up"] != "" and not (has_shop and _is_true(logins["keycloak_sign_up"]))
+    unlimited = [name for name in QUOTAS if not _is_positive(of("postgres")[name])]
+    manual = [name for name, one in hosts.items() if one["base_automatic_updates"] != "daily"]
+    problems = {
+        "zones": _zones(hosts),
+        "alert receivers": "" if is_heard else "add one for critical alerts to alertmanager_receivers",
+        "dead man's switch": "" if alerting["alertmanager_dead_mans_switch_url"] else status.NO_SWITCH,
+        "bans": "" if _is_positive(of("edge")["haproxy_ban_after"]) else "set haproxy_ban_after, for example to 200",
+        "sample shop": "set sample_shop_enabled: false" if has_shop else "",
+        "sign-up": "" if is_chosen else "anybody can create an account. Set keycloak_sign_up: false",
+        "second factor": turned_on("identity", "keycloak_operators_second_factor"),
+        "audiences": turned_on("identity", "keycloak_own_audiences"),
+        "internal ports": _networks(first),
+        "quotas": f"one service can fill the disks. Set {', '.join(unlimited)}" if unlimited else "",
+        "automatic updates": f"set base_automatic_updates: daily for {', '.join(manual)}" if manual else "",
+    }
+    return [Check(name, problem) for name, problem in problems.items()]
+
+
+def _is_true(value: object) -> bool:
+    return str(value).strip().lower() in ("true", "yes", "on", "1")
+
+
+def _is_positive(value: object) -> bool:
+    return str(value).strip().isdecimal() and int(str(value)) > 0
+
+
+def _zones(hosts: Hosts) -> str:
+    zones = sorted({str(one["zone"]) for one in hosts.values() if "etcd" in one["group_names"]})
+    if len(zones) >= DATA_HOSTS:
+        return ""
+    return f"the data hosts must be in at least {DATA_HOSTS} zones (they are in {', '.join(zones)})"
+
+
+def _networks(variables: Mapping[str, Any]) -> str:
+    # On AWS, the subnets have only the platform's hosts, and security groups guard them.
+    if variables["fleet_provider"] == "aws":
+        return ""
+    listed = {str(one) for networks in variables["topology_tier_networks"].values() for one in networks}
+    if wide := sorted(one for one in listed if ip_network(one, strict=False).num_addresses > 1):
+        advice = 'Set topology_tier_networks: "{{ topology_own_addresses }}"'
+        return f"every machine in {', '.join(wide)} reaches them. {advice}"
+    return ""
+
+
+def _certificate(inventory: str, url: str) -> str:
+    """Return why a browser on this machine would not trust the site, or nothing."""
+    try:
+        with site_proxy.proxy(inventory, url) as proxy:
+            return refusal(url, proxy)
+    except UserError as error:
+        return str(error)
+
+
+def refusal(url: str, proxy: str = "") -> str:
+    """Return why the public authorities that this machine trusts do not vouch for a site, or nothing."""
+    try:
+        site_proxy.request(f"{url}/", ssl.create_default_context(), proxy).close()
+    except urllib.error.HTTPError as error:  # any answer shows that the certificate was accepted
+        error.close()
+    except (OSError, http.client.HTTPException) as error:
+        reason = getattr(error, "reason", error)
+        if isinstance(reason, ssl.SSLCertVerificationError):
+            return f"browsers do not trust {url} ({reason.verify_message}). Set haproxy_acme or haproxy_certificate"
+        return f"{url} does not answer ({reason})"
+    return ""
+
+
+def _backups(inventory: str, variables: Mapping[str, Any]) -> list[Check]:
+    gap = recovery_sheet.gap(variables)
+    untested = unprotected = "backups are off"
+    by_hand = ""
+    if variables["topology_backup_hosts"]:
+        backups = Backups(inventory)
+        answers, errors = backups.ask(backups.hosts, "list")
+        tested: dict[str, float] = {}
+        for answer in answers.values():
+            tested |= {name: max(place["tested"], tested.get(name, 0)) for name, place in answer["places"].items()}
+        old = [name for name, moment in tested.items() if time.time() - moment > TESTED_HOURS * 3600]
+        advice = f"none from {', '.join(old)} in the last {TESTED_HOURS} hours. Run `freehold backup --test`"
+        untested = advice if old else "" if tested else "; ".join(errors)
+        if recovery_sheet.Sheet.of(inventory, variables).has_sftp:
+            unprotected, by_hand = "", SNAPSHOTS
+        else:
+            protection = backups.protection()
+            unprotected = "" if protection.state is State.PROTECTED else str(protection)
+    return [Check("backups", gap), Check("tested restore", untested), Check("protected backups", unprotected, by_hand)]
+
+
+def _reboots(inventory: str) -> str:
+    """Return the hosts that have not shown that the platform starts by itself."""
+    lacking = []
+    for host, answer in sorted(playbooks.ask(inventory, "all", "ansible.builtin.shell", BOOTED).items()):
+        times = [int(word.removeprefix("@")) for word in answer["stdout"].split()] if answer.get("rc") == 0 else []
+        if len(times) != 2 or times[0] < times[1]:
+            lacking.append(host)
+    return f"none since the installation on {', '.join(lacking)}. Run `freehold update --reboot`" if lacking else ""

@@ -1,0 +1,162 @@
+"""`status SERVICE`: the replicas of one service, and the state of what it needs."""
+
+from __future__ import annotations
+
+import json
+import time
+from dataclasses import asdict, dataclass, field
+from typing import Any
+
+from freehold.controller import playbooks
+from freehold.controller.progress import console
+from freehold.errors import FAILED, NO_ANSWER
+from freehold.operations.monitoring import status
+
+
+@dataclass
+class ServiceStatus:
+    """What the hosts report of a service. `needs` has a line of text for each need."""
+
+    service: str
+    images: list[str]
+    replicas: dict[str, dict[str, str]]
+    needs: dict[str, str] = field(default_factory=dict)
+    volumes: dict[str, str] = field(default_factory=dict)
+    schedules: dict[str, str] = field(default_factory=dict)
+    problems: list[str] = field(default_factory=list)
+
+
+def _parts(answers: status.Answers, part: str) -> dict[str, Any]:
+    """Return the answers to one question by host, without those of hosts that could not tell."""
+    return {host: one[part] for host, one in answers.items() if isinstance(one.get(part), dict)}
+
+
+def _postgres(need: dict[str, Any], answers: status.Answers) -> str:
+    return ", ".join(
+        f"database {need['name']} on {host}, {one['mb']} MB, {one['connections']} connections"
+        for host, one in _parts(answers, "postgres").items()
+    )
+
+
+def _valkey(need: dict[str, Any], answers: status.Answers) -> str:
+    if need.get("cluster"):
+        return f"user {need['name']} in the shared cluster {'cache' if need.get('evict') else 'sessions'}"
+    servers = _parts(answers, "valkey")
+    replicas = sum(one["follows"] for one in servers.values())
+    return ", ".join(
+        f"{need['name']} on {host}, {one['used_mb']} of {one['most_mb']} MB, {replicas} replicas"
+        for host, one in servers.items()
+        if one["primary"] and (replicas or not one["needs_replicas"])
+    )
+
+
+def _rabbitmq(need: dict[str, Any], answers: status.Answers) -> str:
+    for queues in _parts(answers, "rabbitmq").values():
+        lengths = ", ".join(f"{name} {messages}" for name, messages in sorted(queues.items()))
+        return f"virtual host {need['name']}, " + (f"messages in {lengths}" if lengths else "no queues")
+    return ""
+
+
+def _encryption(need: dict[str, Any], answers: status.Answers) -> str:
+    hosts = ", ".join(_parts(answers, "encryption"))
+    return hosts and f"key {need['name']} on {hosts}"
+
+
+def _described(kind: str, need: dict[str, Any], answers: status.Answers) -> str:
+    """Return the state of a need in words, or nothing if it is not available."""
+    if "from" in need:
+        return f"external.{need['from']}, not checked"
+    if kind in ("bucket", "login"):
+        return f"{'bucket' if kind == 'bucket' else 'client'} {need['name']}, not checked"
+    ways = {"postgres": _postgres, "valkey": _valkey, "rabbitmq": _rabbitmq, "encryption": _encryption}
+    return ways[kind](need, answers)
+
+
+def _last_run(run: dict[str, Any]) -> str:
+    if not run["due"]:
+        return "has not run yet"
+    return f"{run['result']} on {run['host']}, started {_utc(run['due'])}"
+
+
+def _utc(moment: float) -> str:
+    return time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(moment))
+
+
+def _volumes(service: dict[str, Any]) -> list[str]:
+    return list(dict.fromkeys(one.strip().partition(":")[0] for one in service.get("volumes", [])))
+
+
+def _add_volume(found: ServiceStatus, name: str, answers: status.Answers) -> None:
+    found.volumes[name] = "unknown"
+    for host, one in ((host, part[name]) for host, part in _parts(answers, "volumes").items() if name in part):
+        if not isinstance(one, dict):
+            found.problems.append(f"{host}: volume {name}: {one}")
+        elif not one["is_current"]:
+            found.problems.append(f"{host} runs with outdated files of the volume {name}")
+        else:
+            times = [*map(_utc, one["backups"][:1] + one["backups"][-1:])]
+            backups = f"backups from {' to '.join(times)}" if times else "no backup"
+            found.volumes[name] = f"{one['mb']} MB on {host}, {backups}"
+    if found.volumes[name] == "unknown":
+        found.problems.append(f"no host reports the current files of its volume {name}")
+
+
+def summarise(service: dict[str, Any], answers: status.Answers) -> ServiceStatus:
+    """Return the status that follows from an entry of `topology_services` and the answers of the hosts."""
+    found = ServiceStatus(
+        service["name"],
+        images=sorted({one["image"] for one in answers.values() if one.get("image")}),
+        replicas={host: units for host, units in _parts(answers, "replicas").items() if units},
+        needs={kind: _described(kind, need, answers) for kind, need in service["needs"].items()},
+        problems=[f"{host}: {one['problem']}" for host, one in answers.items() if one.get("problem")],
+    )
+    found.problems += [
+        f"{host}: replica {number} is {state}"
+        for host, units in found.replicas.items()
+        for number, state in units.items()
+        if state != "running"
+    ]
+    if not found.replicas and (service["replicas"] or service["scaling"]):
+        found.problems.append("no replica runs")
+    found.problems += [f"its {kind} does not answer" for kind, text in found.needs.items() if not text]
+    for name in _volumes(service):
+        _add_volume(found, name, answers)
+    runs: dict[str, Any] = next(iter(_parts(answers, "schedules").values()), {})
+    for name in (one["name"] for one in service.get("schedules", [])):
+        found.schedules[name] = _last_run(runs[name]) if name in runs else "unknown"
+        if name not in runs:
+            found.problems.append(f"no host reports its schedule {name}")
+        elif runs[name]["failed"]:
+            found.problems.append(f"its schedule {name} has failed")
+    return found
+
+
+def show(inventory: str, name: str, *, as_json: bool) -> int:
+    """Print the status of a service and return the exit status."""
+    service = playbooks.service(inventory, name)
+    own = {kind: need["name"] for kind, need in service["needs"].items() if "from" not in need}
+    asked = [*own.items(), *(("volume", one) for one in _volumes(service))]
+    answers = status.ask(inventory, "service", name, *map(":".join, asked))
+    found = summarise(service, answers)
+    if as_json:
+        print(json.dumps({"healthy": not found.problems, **asdict(found)}, indent=2))
+    else:
+        running = {host: sum(state == "running" for state in units.values()) for host, units in found.replicas.items()}
+        lines = {
+            "image": ", ".join(found.images),
+            "runners" if service["task"] else "replicas": ", ".join(
+                f"{count} on {host}" for host, count in running.items()
+            ),
+            **found.needs,
+        }
+        for label, text in lines.items():
+            console.print(f"{label:<9} {text or 'none'}", markup=False)
+        for volume, text in found.volumes.items():
+            console.print(f"volume    {volume}: {text}", markup=False)
+        for schedule, text in found.schedules.items():
+            console.print(f"schedule  {schedule}: {text}", markup=False)
+        for problem in found.problems:
+            console.print(f"wrong: {problem}", markup=False)
+    if all(one.get("problem") for one in answers.values()):
+        return NO_ANSWER
+    return FAILED if found.problems else 0

@@ -1,0 +1,1 @@
+"""Build, converge, update, scale and remove the platform as a whole."""

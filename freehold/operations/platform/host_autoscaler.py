@@ -1,0 +1,440 @@
+"""`autoscale`: keep as many app hosts and read replicas as the autoscaler records, for as long as this command runs.
+
+The autoscaler makes its decisions on the ops hosts, which have no SSH keys for other hosts. This command runs where the
+keys are, and adds and removes hosts with ansible/scale.yml. It compares the recorded number with the existing hosts, so
+it cannot miss a decision.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import json
+import math
+import subprocess
+import time
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+import boto3
+from botocore.exceptions import BotoCoreError, ClientError
+
+from freehold.commands.command import hint
+from freehold.controller import playbooks
+from freehold.controller.fleet import ARRIVING, LEAVING, LOST, PRESENT, Fleet, FleetHost
+from freehold.controller.progress import CommandError, console, phase
+from freehold.lab.ssh import control_path
+
+POLL_SECONDS = 3
+# How old what Amazon told of its group may be.
+GROUP_SECONDS = 30
+GROUP_HOSTS = "app:fleet_leaving"
+NOBODY = "no active autoscaler responds; keeping the current number of hosts"
+ANSWER_SECONDS = 8
+# A host that is not ready after this many runs is removed. After a pause, which doubles each time, another is tried.
+RUNS = 2
+PAUSE_SECONDS, LONGEST_PAUSE_SECONDS = 60, 1800
+# A declared host that recovers keeps its replacement for this long, because it may fail again.
+RETURN_SECONDS = 300
+SSH_OPTIONS = ("BatchMode=yes", "ConnectTimeout=3", "ServerAliveInterval=2", "ControlMaster=auto", "ControlPersist=60")
+NOT_REACHED = 255  # as ssh ends where it could not log in
+REASON_LENGTH = 200
+
+
+@dataclass(frozen=True)
+class Tier:
+    """Hosts that follow the load."""
+
+    name: str
+    """The group whose hosts the record counts."""
+    added: str
+    """The tier of those that come and go."""
+    variable: str
+    """What ansible/scale.yml is given."""
+    policy: str
+    """The variable that says by what they follow."""
+    replaced: bool
+    """Whether there is one more host while a declared one is dead.
+
+    Not for data hosts: the others have all data, and copying it to a new host would add to their load.
+    """
+
+
+TIERS = (
+    Tier("app", "app", "app_hosts", "topology_host_scaling", replaced=True),
+    Tier("postgres", "replica", "postgres_replicas", "topology_replica_scaling", replaced=False),
+)
+
+
+@dataclass(frozen=True)
+class Wanted:
+    """What the active autoscaler says of a tier."""
+
+    hosts: int
+    most: int
+    reason: str
+    dead: frozenset[str] | None
+    """Hosts of which nothing answered anybody for minutes; None where that is not known."""
+
+    @classmethod
+    def read(cls, told: dict[str, Any], name: str) -> Wanted | None:
+        """Return what an autoscaler's answer wants of a tier, or None if this autoscaler is not the active one.
+
+        Raises ValueError if the answer has another form.
+        """
+        tier = told["tiers"].get(name) if told["active"] is True else None
+        if tier is None:
+            return None
+        dead = tier["dead"]
+        right = [isinstance(tier[key], int) for key in ("hosts", "most")] + [isinstance(tier["reason"], str)]
+        if not all(right) or not (dead is None or all(isinstance(name, str) for name in dead)):
+            raise ValueError(f"{tier}")
+        reason = "".join(sign for sign in tier["reason"] if sign.isprintable())[:REASON_LENGTH]
+        return cls(tier["hosts"], tier["most"], reason, None if dead is None else frozenset(dead))
+
+
+@dataclass(frozen=True)
+class Step:
+    """What is to be done: so many hosts, without those that are lost; or nothing, and why."""
+
+    number: int
+    lost: tuple[str, ...] = ()
+    needed: bool = True
+    remark: str = ""
+
+
+def step(wanted: Wanted, declared: Sequence[str], added: Sequence[FleetHost], standby: Sequence[str] = ()) -> Step:
+    """Return what must be done, from the hosts that are declared and those that scaling added.
+
+    Dead added hosts are replaced one at a time. A declared host is never removed; while it is dead, there is one host
+    more. If several hosts are dead at once, and at least half of all, the network is the more likely cause, so no host
+    is removed. The same applies if it is not known which hosts are dead.
+    """
+    staying = [host for host in added if host.state in {ARRIVING, PRESENT}]
+    there = len(declared) + len(staying)
+    known = {*declared, *(host.name for host in staying if host.state == PRESENT)}
+    dead = (wanted.dead or frozenset()) & known
+    number, remark = max(wanted.hosts, len(declared)), ""
+    lost: tuple[str, ...] = ()
+    if wanted.dead is None:
+        number = max(number, there)
+    elif len(dead) > 1 and 2 * len(dead) >= there:
+        remark = (
+            f"{', '.join(sorted(dead))} do not respond. That is half of all hosts or more, so the network is probably "
+            "the cause, and no host is removed"
+        )
+        number = max(number, there)
+    else:
+        lost = tuple(sorted(host.name for host in staying if host.name in dead)[:1])
+        number += len(dead & set(declared))
+    if number > wanted.most:
+        remark = remark or (
+            f"{number} hosts are needed, including replacements for dead ones, but at most {wanted.most} are allowed"
+        )
+        number = max(wanted.most, len(declared))
+    unsettled = [
+        host for host in added if host.state in {ARRIVING, LEAVING} or (host.state == LOST and host.name not in standby)
+    ]
+    return Step(number, lost, bool(lost or unsettled) or number != there, remark)
+
+
+class Group(Fleet):
+    """App hosts of an Auto Scaling Group: the record is Amazon's, and the inventory reads it."""
+
+    def __init__(self, inventory: str, state: Path) -> None:
+        """Know nothing yet."""
+        super().__init__(state)
+        self._inventory = inventory
+        self._found: list[FleetHost] = []
+        self._variables: dict[str, dict[str, Any]] = {}
+        self._read_at = -math.inf
+
+    def hosts(self) -> dict[str, list[FleetHost]]:
+        """Return the group's hosts as AWS listed them at most half a minute ago.
+
+        Raises InventoryError if AWS does not answer.
+        """
+        if time.monotonic() - self._read_at >= GROUP_SECONDS:
+            names = ("group_names", "zone", "address", "fleet_aws_instance", "fleet_aws_region")
+            told = playbooks.variables(self._inventory, GROUP_HOSTS, *names)
+            # App hosts in hosts.yml do not belong to the group.
+            self._variables = {host: found for host, found in told.items() if found["fleet_aws_instance"]}
+            self._found = [
+                FleetHost(host, found["zone"], found["address"], _state(found["group_names"]))
+                for host, found in sorted(self._variables.items())
+            ]
+            self._read_at = time.monotonic()
+        return {"app": self._found}
+
+    def lose(self, tier: str, names: Iterable[str]) -> bool:
+        """Terminate dead hosts, so that the group replaces them; return whether there was one.
+
+        AWS checks only the machine, so it keeps a host whose programs hang. Raises InventoryError if AWS refuses.
+        """
+        self._read_at = -math.inf
+        lost = {name: self._variables[name] for name in names}
+        for name, found in lost.items():
+            try:
+                autoscaling = boto3.Session().client("autoscaling", region_name=found["fleet_aws_region"])
+                autoscaling.terminate_instance_in_auto_scaling_group(
+                    InstanceId=found["fleet_aws_instance"], ShouldDecrementDesiredCapacity=False
+                )
+            except (BotoCoreError, ClientError) as error:
+                raise playbooks.InventoryError(f"AWS did not terminate the dead host {name}: {error}") from None
+        return bool(lost)
+
+
+def _state(groups: Sequence[str]) -> str:
+    """Return how far a host is."""
+    return LEAVING if "fleet_leaving" in groups else ARRIVING if "fleet_arriving" in groups else PRESENT
+
+
+class Follower:
+    """Carries out what the autoscaler decides of one tier, for one inventory."""
+
+    def __init__(self, inventory: str, state: Path, tier: Tier = TIERS[0]) -> None:
+        """Read the inventory; raises InventoryError where it cannot be read or has no autoscaler."""
+        self.inventory = inventory
+        self.tier = tier
+        self.state = state
+        self.fleet = Fleet(state)
+        self.declared: list[str] = []
+        self.standby: list[str] = []
+        # Hosts that count and of which scale.yml is not asked for a number: the data hosts beside read replicas.
+        self.others = 0
+        self.seen_dead: dict[str, float] = {}
+        self._log_ins: dict[str, list[str]] = {}
+        self._port = 0
+        self._said: dict[str, str] = {}
+        self._reach: dict[str, list[str]] = {}
+        self._runs = 0
+        self._pause = PAUSE_SECONDS
+        self._not_before = 0.0
+        self._read()
+
+    def _read(self) -> None:
+        hosts = playbooks.variables(self.inventory, "all", "group_names", "topology_ports", "fleet_provider")
+        first = next(iter(hosts.values()))
+        self._port = int(first["topology_ports"]["autoscaler"])
+        if first["fleet_provider"] == "aws":
+            self.fleet = Group(self.inventory, self.state)
+        groups = {host: set(found["group_names"]) for host, found in hosts.items()}
+        self.declared = [
+            host for host, found in groups.items() if self.tier.name in found and "fleet_added" not in found
+        ]
+        self.others = sum(self.tier.name in found and self.tier.added not in found for found in groups.values())
+        self.standby = [host for host, found in groups.items() if self.tier.name == "app" and "standby" in found]
+        self._log_ins = self._commands("autoscaler")
+        self._reach = {}
+
+    def _commands(self, hosts: str) -> dict[str, list[str]]:
+        """Return for each host an SSH command that keeps its connection open; the last word is the address."""
+        path = Path(control_path(f"{self.state.name}-follow"))
+        path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+        options = [word for option in (*SSH_OPTIONS, f"ControlPath={path}") for word in ("-o", option)]
+        found = playbooks.log_ins(self.inventory, hosts)
+        return {host: [*command[:-1], *options, command[-1]] for host, command in found.items()}
+
+    def begin(self) -> None:
+        """Say what is followed."""
+        self._tell(
+            f"following the autoscaler on {', '.join(self._log_ins)} for {self.tier.name} hosts; "
+            f"the inventory declares {len(self.declared)}"
+        )
+
+    def round(self) -> None:
+        """Compare once what is wanted with what there is, and do what is missing."""
+        wanted = self._ask()
+        if wanted is None:
+            self._say("autoscaler", NOBODY)
+            return
+        if self._said.get("autoscaler"):
+            self._tell("an autoscaler is active again")
+        self._say("autoscaler", "")
+        try:
+            self._compare(self._checked(wanted))
+        except playbooks.InventoryError as error:
+            self._say("hosts", str(error))
+        else:
+            self._say("hosts", "")
+
+    def _compare(self, wanted: Wanted) -> None:
+        next_step = self._step(wanted)
+        self._say("number", next_step.remark)
+        busy = next_step.needed and self._busy()
+        self._say("others", "waiting for another playbook that is changing these hosts" if busy else "")
+        if not next_step.needed:
+            self._runs, self._pause, self._not_before = 0, PAUSE_SECONDS, 0.0
+        elif not busy and time.monotonic() >= self._not_before:
+            self._do(next_step, wanted)
+
+    def _step(self, wanted: Wanted) -> Step:
+        return step(wanted, self.declared, self.fleet.hosts().get(self.tier.added, []), self.standby)
+
+    def _checked(self, wanted: Wanted) -> Wanted:
+        """Return what is wanted, with only those hosts as dead that this machine cannot reach either.
+
+        A declared host that recovered less than RETURN_SECONDS ago still counts as dead. In a tier that does not
+        replace declared hosts, they never count as dead.
+        """
+        if wanted.dead is None:
+            return wanted
+        names = {*self.declared, *(host.name for host in self.fleet.hosts().get(self.tier.added, []))}
+        dead = {name for name in wanted.dead & names if not self._reached(name)}
+        now = time.monotonic()
+        if not self.tier.replaced:
+            return replace(wanted, dead=frozenset(dead - set(self.declared)))
+        self.seen_dead |= dict.fromkeys(dead & set(self.declared), now)
+        returned = {name for name, at in self.seen_dead.items() if now - at < RETURN_SECONDS}
+        return replace(wanted, dead=frozenset(dead | returned))
+
+    def _reached(self, host: str) -> bool:
+        """Return whether a host that others take for dead can be logged in to."""
+        try:
+            if host not in self._reach:
+                self._reach |= self._commands(host)
+            command = self._reach[host]
+            done = subprocess.run([*command, "true"], capture_output=True, check=False, timeout=ANSWER_SECONDS)
+        except (subprocess.TimeoutExpired, playbooks.InventoryError):
+            return False
+        reached = done.returncode != NOT_REACHED
+        self._say(
+            host, f"{host} has no metrics but accepts SSH logins, so it does not count as dead" if reached else ""
+        )
+        return reached
+
+    def _busy(self) -> bool:
+        """Return whether a playbook holds the lock of ansible/plugins/callback/one_at_a_time.py.
+
+        When it ends, other changes may be needed, so what must be done is computed again.
+        """
+        path = self.state / "locks" / "playbook"
+        path.parent.mkdir(parents=True, exist_ok=True)
+        with path.open("a", encoding="utf-8") as file:
+            try:
+                fcntl.lockf(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            except OSError:
+                return True
+        return False
+
+    def _do(self, next_step: Step, wanted: Wanted) -> None:
+        changes = [f"replacing the dead host {name}" for name in next_step.lost]
+        changes += [
+            f"with a substitute for {name}" for name in sorted((wanted.dead or frozenset()) & set(self.declared))
+        ]
+        number = f"scaling to {next_step.number} {self.tier.name} hosts ({wanted.reason})"
+        self._tell(", ".join([number, *changes]))
+        try:
+            self.fleet.lose(self.tier.added, next_step.lost)
+        except playbooks.InventoryError:
+            self._not_before = time.monotonic() + PAUSE_SECONDS
+            raise
+        self._reach = {}
+        started = time.monotonic()
+        problem = self._scale(next_step.number, "autoscale")
+        hosts = self.fleet.hosts().get(self.tier.added, [])
+        took = f"after {time.monotonic() - started:.0f} s"
+        there = ", ".join([*self.declared, *(host.name for host in hosts if host.state == PRESENT)])
+        if not self._step(replace(wanted, dead=(wanted.dead or frozenset()) - set(next_step.lost))).needed:
+            self._tell(f"done {took}. The {self.tier.name} hosts are {there}{'. ' + problem if problem else ''}")
+            return
+        self._runs += 1
+        self._tell(f"not complete {took}. The {self.tier.name} hosts are {there}. {problem}")
+        # A data tier's may have been copying all the time: it is there when a later run finds it ready.
+        arriving = [host.name for host in hosts if host.state == ARRIVING and self.tier.replaced]
+        if self._runs < RUNS:
+            self._not_before = time.monotonic() + POLL_SECONDS
+        else:
+            if arriving:
+                self._tell(f"removing {', '.join(arriving)}, which did not become ready")
+                self._scale(next_step.number - len(arriving), "autoscale-removal")
+            self._tell(f"trying again in {self._pause} s")
+            self._runs, self._not_before = 0, time.monotonic() + self._pause
+            self._pause = min(2 * self._pause, LONGEST_PAUSE_SECONDS)
+        self._read()  # hosts may have been declared since
+
+    def _scale(self, number: int, log: str) -> str:
+        """Run scale.yml and return what went wrong: a host that does not answer is no failure of those that do."""
+        try:
+            with phase("scale") as current:
+                more = json.dumps({self.tier.variable: number - self.others, "hosts_recorded": True})
+                playbooks.run("scale", self.inventory, current, self.state / "log" / f"{log}.log", "-e", more)
+        except CommandError as error:
+            return str(error)
+        return ""
+
+    def _ask(self) -> Wanted | None:
+        """Return what the active autoscaler says, None where none does."""
+        for host, command in list(self._log_ins.items()):
+            asked = [*command, f"curl -sS --max-time 2 http://127.0.0.1:{self._port}/hosts"]
+            try:
+                printed = subprocess.run(
+                    asked, capture_output=True, text=True, check=True, timeout=ANSWER_SECONDS, stdin=subprocess.DEVNULL
+                ).stdout
+                wanted = Wanted.read(json.loads(printed), self.tier.name)
+            except subprocess.SubprocessError:
+                continue
+            except (AttributeError, KeyError, TypeError, ValueError) as error:
+                self._say(host, f"the autoscaler on {host} sent an invalid response: {error!r}")
+                continue
+            if wanted is not None:
+                # The next question goes there first.
+                self._log_ins = {host: command} | self._log_ins
+                return wanted
+        return None
+
+    def _say(self, what: str, remark: str) -> None:
+        """Tell what is unlike what was told last of the same matter."""
+        if remark and remark != self._said.get(what):
+            self._tell(remark)
+        self._said[what] = remark
+
+    def _tell(self, text: str) -> None:
+        """Say it here, and in the journal of an ops host, where all other decisions stand."""
+        console.print(f"{time.strftime('%H:%M:%S')} {text}", markup=False, highlight=False, soft_wrap=True)
+        for command in list(self._log_ins.values())[:1]:
+            line = f"make autoscale: {' '.join(text.split())}"
+            with suppress(subprocess.TimeoutExpired):
+                subprocess.run(
+                    [*command, "logger"],
+                    input=line,
+                    capture_output=True,
+                    text=True,
+                    check=False,
+                    timeout=ANSWER_SECONDS,
+                )
+
+
+def follow(inventory: str, state: Path) -> None:
+    """Follow the autoscaler until this process ends.
+
+    Raises InventoryError if another process on this machine already does this for the inventory.
+    """
+    lock = state / "locks" / "autoscale"
+    lock.parent.mkdir(parents=True, exist_ok=True)
+    with lock.open("a+", encoding="utf-8") as file:
+        try:
+            # Of this process alone: what it starts does not keep it.
+            fcntl.lockf(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except OSError:
+            raise playbooks.InventoryError(
+                f"Another `{hint('autoscale', inventory=inventory)}` runs on this machine. "
+                "To stop it, first find its process: pgrep -af 'freehold autoscale'"
+            ) from None
+        found = next(iter(playbooks.variables(inventory, "all", *(tier.policy for tier in TIERS)).values()))
+        followers = [Follower(inventory, state, tier) for tier in TIERS if found[tier.policy]]
+        if not followers:
+            raise playbooks.InventoryError(
+                f"inventories/{inventory}: {' and '.join(tier.policy for tier in TIERS)} are empty, so the number of "
+                "hosts does not follow the load. Set one in group_vars/all and run "
+                f"`{hint('converge', inventory=inventory)}`. "
+                "docs/how-to/scale.md has examples."
+            )
+        for follower in followers:
+            follower.begin()
+        while True:
+            for follower in followers:
+                follower.round()
+            time.sleep(POLL_SECONDS)

@@ -1,0 +1,390 @@
+"""`make up`: from whatever there is to a running system, one phase after the other.
+
+Each phase looks first whether its work is done, so that an interrupted run goes on where it stopped.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import shlex
+import shutil
+import sys
+import time
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+from functools import cache, cached_property, partial
+from pathlib import Path
+from typing import Any
+
+from freehold import paths
+from freehold.commands.command import hint
+from freehold.controller import playbooks, prerequisites, secrets
+from freehold.controller.progress import CommandError, Phase, ahead, console, phase
+from freehold.controller.site_proxy import avoids_proxy, private_address
+from freehold.errors import UserError
+from freehold.lab import Lab, lab_name
+from freehold.operations.deploys import changed_images
+from freehold.operations.platform import site_name
+
+LAB_INVENTORY = "lab"
+VAGRANT_INVENTORY = "vagrant"
+ORDER_SERVICES = ("orders-api", "orders-worker")
+RECEIPTS = "orders-receipts"
+# A new Prometheus needs some time until it has evaluated its rules.
+HEALTHY_SECONDS = 300
+
+
+@dataclass
+class Run:
+    """One run: what it works on, and what it tells afterwards."""
+
+    inventory: str
+    started: float
+    lab: Lab = field(default_factory=lambda: Lab(lab_name()))
+    recovers: bool = False
+    as_of: int = 0
+    from_cache: bool = True
+    phases: list[dict[str, str | float]] = field(default_factory=list)
+    skipped: list[dict[str, str]] = field(default_factory=list)
+    hosts: list[str] = field(default_factory=list)
+    deploys: list[changed_images.Deploy] = field(default_factory=list)
+
+    @property
+    def is_lab(self) -> bool:
+        """Return whether the hosts are ours to make; other inventories name hosts that exist."""
+        return self.inventory == LAB_INVENTORY
+
+    @property
+    def is_made_here(self) -> bool:
+        """Return whether secrets and images are made on this machine for this environment alone."""
+        return secrets.file(self.inventory) is not None
+
+    @cached_property
+    def has_shop(self) -> bool:
+        """Return whether the inventory runs the sample shop."""
+        services = next(iter(playbooks.variables(self.inventory, "app", "services").values()))["services"]
+        # The inventory is validated later, with better messages.
+        return any(isinstance(service, dict) and service.get("name") in ORDER_SERVICES for service in services or [])
+
+    @cached_property
+    def shop_services(self) -> list[str]:
+        """Return the services that run the shop's image."""
+        found = next(iter(playbooks.variables(self.inventory, "app[0]", "topology_services").values()))
+        return [one["name"] for one in found["topology_services"] if one["name"] in (*ORDER_SERVICES, RECEIPTS)]
+
+    @property
+    def deploys_shop(self) -> bool:
+        """Return whether each new image of the shop is deployed. In production, that is the operator's decision."""
+        return self.is_made_here and self.has_shop
+
+    @cached_property
+    def state(self) -> Path:
+        """Return the folder of what this environment keeps on this machine.
+
+        Raises InventoryError where the inventory names none.
+        """
+        if file := secrets.file(self.inventory):
+            return file.parent
+        found = next(iter(playbooks.variables(self.inventory, "all", "topology_state_dir").values()))
+        if not found["topology_state_dir"]:
+            raise playbooks.InventoryError(
+                f"inventories/{self.inventory}: topology_state_dir is empty. "
+                "Set it in group_vars/all, as inventories/example does."
+            )
+        return Path(os.path.normpath(found["topology_state_dir"]))
+
+    def log(self, name: str) -> Path:
+        """Return where a phase's output goes."""
+        return self.state / "log" / f"{name}.log"
+
+    def phase(self, name: str, work: Callable[[Run, Phase], None]) -> None:
+        """Do one phase and keep its time."""
+        with phase(name) as current:
+            work(self, current)
+        self.phases.append({"name": name, "seconds": round(current.seconds, 1)})
+
+
+def _prerequisites(run: Run, current: Phase) -> None:
+    needed = prerequisites.LAB if run.is_lab else prerequisites.IMAGE
+    if run.inventory == VAGRANT_INVENTORY:
+        needed = {**needed, "vagrant": "vagrant"}
+    installed = prerequisites.ensure(needed, current, run.log("prerequisites"))
+    current.text = f"installed {', '.join(installed)}" if installed else "complete"
+
+
+def _base_image(run: Run, current: Phase) -> None:
+    if run.lab.prepare():
+        run.from_cache = False
+    current.text = f"network {run.lab.prefix}.0/24"
+
+
+def _golden_images(run: Run, current: Phase) -> None:
+    hosts = playbooks.run("image", run.inventory, current, run.log("golden-images"))
+    built = sorted(host for host in hosts if host.startswith("build-"))
+    if built:
+        run.from_cache = False
+    current.text = f"built {', '.join(host.removeprefix('build-') for host in built)}" if built else "up to date"
+
+
+def _hosts(run: Run, current: Phase) -> None:
+    playbooks.run("lab", run.inventory, current, run.log("hosts"))
+
+
+def _secrets(run: Run, current: Phase) -> None:
+    made = secrets.generate(run.state / "secrets.yml")
+    current.text = f"{len(made)} new" if made else "complete"
+
+
+def _service_image(run: Run, current: Phase) -> None:
+    if not run.is_made_here and not run.has_shop:
+        current.text = "not needed: the inventory has no order service"
+        return
+    command = [sys.executable, "-m", "freehold.app_image", "build", str(run.state)]
+    current.run(command, run.log("service-image"), cwd=paths.project())
+    current.text = run.log("service-image").read_text().strip().rpartition("\n")[2]
+
+
+def _artifacts(run: Run, current: Phase) -> None:
+    def show(line: str) -> None:
+        if re.match(r"\S+: ", line):  # the name of a file, and how far it is
+            current.text = line
+
+    folder = run.state / "artifacts"
+    command = [sys.executable, "-m", "freehold.artifacts", str(folder)]
+    current.run(command, run.log("artifacts"), cwd=paths.project(), on_line=show)
+    current.text = run.log("artifacts").read_text().strip().rpartition("\n")[2]
+    skipped: dict[str, str] = json.loads((folder / "skipped.json").read_text())
+    run.skipped += [{"name": name, "reason": reason} for name, reason in skipped.items()]
+
+
+def _validate(run: Run, current: Phase) -> None:
+    playbooks.run("validate", run.inventory, current, run.log("validate"))
+
+
+def _machines(run: Run, current: Phase) -> None:
+    env = {**os.environ, "FREEHOLD_PREPARED": "1"}
+    current.run(["vagrant", "up"], run.log("hosts"), env=env, cwd=paths.project() / "vagrant")
+
+
+def _preflight(run: Run, current: Phase) -> None:
+    recover = ("-e", "recover=true") if run.recovers else ()
+    playbooks.run("preflight", run.inventory, current, run.log("preflight"), *recover)
+
+
+def _site(run: Run, current: Phase) -> None:
+    deployed = run.state / "deployed.json"
+    if run.deploys_shop and not deployed.exists():
+        # Recorded before the services get their first image, so that an interrupted run still knows which one it was.
+        shutil.copyfile(run.state / "images.json", deployed)
+    # Until the deploy: an image may not know the settings of the next one.
+    deploying = [*run.shop_services] if run.deploys_shop and _images(run, "images") != _images(run, "deployed") else []
+    run.deploys = [] if run.recovers else changed_images.due(run.inventory)
+    deploying += [name for deploy in run.deploys for name in deploy.services]
+    more = ("-e", json.dumps({"service_deploying": deploying})) if deploying else ()
+    recover = ("-e", "recover=true", "-e", json.dumps({"recover_as_of": run.as_of})) if run.recovers else ()
+    run.hosts = sorted(playbooks.run("site", run.inventory, current, run.log("site"), *more, *recover))
+
+
+def _images(run: Run, name: str) -> dict[str, str]:
+    """Return the newest images (`images`), or those that were deployed last (`deployed`)."""
+    images: dict[str, str] = json.loads((run.state / f"{name}.json").read_text())
+    return images
+
+
+def _deploy(run: Run, current: Phase) -> None:
+    """Deploy the images that were built since the last deploy: site.yml only gives services their first image."""
+    deployed = run.state / "deployed.json"
+    built = _images(run, "images")
+    if _images(run, "deployed") == built:
+        current.text = "nothing new"
+        return
+    services = {"service": ",".join(run.shop_services), "image": built["orders"]}
+    services["archive"] = str(run.state / "artifacts" / "orders.tar")
+    playbooks.run("deploy", run.inventory, current, run.log("deploy"), "-e", json.dumps(services))
+    deployed.write_text(json.dumps(built) + "\n")
+
+
+def _smoke(run: Run, current: Phase) -> None:
+    env = {**os.environ, "FREEHOLD_INVENTORY": run.inventory, paths.VARIABLE: str(paths.project())}
+    env.pop("FREEHOLD_PART", None)  # a part of `make test-full` that runs this command selects its own tests alone
+    command = ["pytest", "--quiet", "-p", "no:cacheprovider", "tests/smoke"]
+    current.run(command, run.log("smoke"), env=env, cwd=paths.SOURCES)
+
+
+def _healthy(run: Run, current: Phase) -> None:
+    """Wait until `freehold status` finds nothing wrong. This stands in for test orders where there is no shop."""
+    command = [sys.executable, "-m", "freehold", "status", "--inventory", run.inventory]
+    until = time.monotonic() + HEALTHY_SECONDS
+    while True:
+        try:
+            current.run(command, run.log("smoke"), cwd=paths.project())
+        except CommandError:
+            if time.monotonic() > until:
+                raise
+        else:
+            return
+
+
+def _prove(run: Run, current: Phase) -> None:
+    """Test the site as users reach it. On new servers, its name often leads to the previous site, or nowhere."""
+    try:
+        (_smoke if run.has_shop else _healthy)(run, current)
+    except CommandError as error:
+        doubt = site_name.doubt(playbooks.variables(run.inventory, "edge", *site_name.VARIABLES))
+        if not doubt:
+            raise
+        raise UserError(
+            f"{error}\n\nEverything is installed, but its test failed. {doubt} Check the DNS record, then run "
+            f"`{hint('up', inventory=run.inventory)}` again. With haproxy_acme, the certificate follows by itself."
+        ) from error
+
+
+def _prepare(run: Run) -> None:
+    run.phase("prerequisites", _prerequisites)
+    # The images are built one after the other, because each may ask for the password of sudo.
+    with ahead(partial(_artifacts, run)) as wait_for_artifacts:
+        if run.is_lab:
+            run.phase("base image", _base_image)
+        if run.is_made_here:
+            run.phase("secrets", _secrets)
+        run.phase("service image", _service_image)
+        run.phase("validate", _validate)
+        run.phase("artifacts", lambda _, current: wait_for_artifacts(current))
+
+
+def prepare(inventory: str) -> None:
+    """Have all that the hosts get from this machine, and the inventory checked; no host has to exist."""
+    _prepare(Run(inventory, time.time()))
+
+
+def play(inventory: str, *names: str, variables: Mapping[str, object] | None = None) -> dict[str, playbooks.HostRecap]:
+    """Run playbooks one after the other, each as a phase, and return the recap of the last one."""
+    recap = {}
+    logs = (Lab(lab_name()).state if inventory == LAB_INVENTORY else paths.project() / ".state" / inventory) / "log"
+    for name in names:
+        with phase(name) as current:
+            more = ("-e", json.dumps(variables)) if variables else ()
+            recap = playbooks.run(name, inventory, current, logs / f"{name}.log", *more)
+    return recap
+
+
+def validate(inventory: str) -> None:
+    """Check an inventory. A lab that was never built gets its secrets first, or each would be reported as missing."""
+    if (file := secrets.file(inventory)) and not file.exists() and not (file.parent / "pki").exists():
+        secrets.generate(file)
+    play(inventory, "validate")
+
+
+def converge(inventory: str) -> None:
+    """Apply the inventory, and deploy the images that have changed in it."""
+    play(inventory, "validate")
+    deploys = changed_images.due(inventory)
+    waiting = [name for deploy in deploys for name in deploy.services]
+    play(inventory, "site", variables={"service_deploying": waiting} if waiting else None)
+    _deploy_changed(inventory, deploys)
+
+
+def _deploy_changed(inventory: str, deploys: list[changed_images.Deploy]) -> None:
+    for deploy in deploys:
+        console.print(f"Deploying {deploy.image} to {', '.join(deploy.services)}.", markup=False)
+        play(inventory, "deploy", variables=deploy.variables)
+
+
+def up(inventory: str, *, recover: bool = False, as_of: int = 0) -> None:
+    """Build or finish what the inventory describes, prove it, and say how to use it.
+
+    With `recover`, empty hosts get their data from the second place of the backups, `as_of` a time if it is not 0.
+    """
+    started = float(os.environ.get("FREEHOLD_STARTED") or time.time())
+    run = Run(inventory, started, recovers=recover, as_of=as_of)
+    # The environment was made before this program could run.
+    run.phases.append({"name": "environment", "seconds": round(time.time() - started, 1)})
+    _prepare(run)
+    if run.is_lab:
+        run.phase("golden images", _golden_images)
+        run.phase("hosts", _hosts)
+    else:
+        if inventory == VAGRANT_INVENTORY:
+            run.phase("hosts", _machines)
+        run.phase("preflight", _preflight)
+    run.phase("site", _site)
+    if run.deploys_shop:
+        run.phase("deploy", _deploy)
+    _deploy_changed(inventory, run.deploys)
+    run.phase("smoke", _prove)
+    seconds = round(time.time() - started, 1)
+    _report(run, seconds)
+    _card(run, seconds)
+
+
+def _report(run: Run, seconds: float) -> None:
+    report = {
+        "from_cache": run.from_cache,
+        "seconds": seconds,
+        "phases": run.phases,
+        "hosts": len(run.hosts),
+        "skipped": run.skipped,
+    }
+    file = paths.project() / "build" / "up.json"
+    file.parent.mkdir(exist_ok=True)
+    file.write_text(json.dumps(report, indent=2) + "\n")
+
+
+@cache
+def _edge(inventory: str) -> dict[str, Any]:
+    """Return how users reach the system."""
+    names = ("topology_url", "haproxy_certificate", "haproxy_acme", "address", "ansible_host")
+    return next(iter(playbooks.variables(inventory, "edge", *names).values()))
+
+
+def _is_hidden(inventory: str) -> bool:
+    """Return whether the site has a private address, and this machine reaches an edge host by another than its own."""
+    edge = _edge(inventory)
+    return edge["ansible_host"] not in ("", edge["address"]) and bool(private_address(inventory, edge["topology_url"]))
+
+
+def order_command(inventory: str, authority: Path) -> str:
+    """Return the line that sends an order to the system."""
+    found = _edge(inventory)
+    is_public = found["haproxy_certificate"] or str(found["haproxy_acme"]).lower() in ("true", "yes", "1")
+    trusted = "" if is_public else f"--cacert {shlex.quote(str(paths.short(authority)))} "
+    direct = "--noproxy '*' " if avoids_proxy(found["topology_url"]) else ""
+    if _is_hidden(inventory):
+        direct += f"--connect-to {shlex.quote('::' + found['ansible_host'] + ':')} "
+    # Started by another make, make would print its folder, too.
+    token = hint("token", inventory=inventory).replace("make ", "make -s ")
+    return (
+        f"curl {direct}{trusted}{found['topology_url']}/v1/orders"
+        ' -H "Idempotency-Key: $(cat /proc/sys/kernel/random/uuid)" -H "Authorization: Bearer '
+        f'$({token})"'
+        """ -H "Content-Type: application/json" -d '{"lines": [{"sku": "SMOKE-1", "quantity": 1}]}'"""
+    )
+
+
+def _card(run: Run, seconds: float) -> None:
+    state = paths.short(run.state)
+    next_ones = [
+        hint("status", inventory=run.inventory),
+        *([hint("test")] if paths.project() == paths.HOME else []),
+        hint("ssh", host=run.hosts[0], inventory=run.inventory),
+        hint("down" if run.is_lab else "converge", inventory=run.inventory),
+    ]
+    lines = [
+        "",
+        f"Freehold is running on {len(run.hosts)} host{'s' * (len(run.hosts) != 1)}. This took {seconds:.0f} s.",
+        "",
+        f"{'Open the shop:' if run.has_shop else 'Your site:':<20} {_edge(run.inventory)['topology_url']}",
+    ]
+    if _is_hidden(run.inventory):
+        lines += [f"{'':<20} This address is private. Only machines in the servers' network reach it."]
+    if run.has_shop:
+        lines += ["", "Send an order:", f"  {order_command(run.inventory, run.state / 'pki' / 'ca.crt')}"]
+    if len(run.hosts) == 1:
+        lines += ["", "There is no failover, because everything is on one host."]
+    lines += ["", f"CA certificate:      {state}/pki/ca.crt"]
+    lines += [f"Secrets:             {state}/secrets.yml"] if run.is_made_here else []
+    lines += [f"Skipped:             {skip['name']}: {skip['reason']}" for skip in run.skipped]
+    lines += ["", f"Next: {'   '.join(next_ones)}"]
+    console.print("\n".join(lines), markup=False)

@@ -1,0 +1,1 @@
+"""Access of operators, and rotation of secrets and of the certificate authority."""

@@ -1,0 +1,48 @@
+"""`replace-ca`: give all hosts certificates of a new authority, while both are trusted."""
+
+from __future__ import annotations
+
+from freehold import paths
+from freehold.commands.command import hint
+from freehold.controller.progress import console
+from freehold.errors import UserError
+from freehold.operations.deploys import changed_images
+from freehold.operations.platform import up
+
+STEPS = {
+    "trust": "all parts trust both authorities",
+    "sign": "all parts get certificates of the new authority",
+    "forget": "all parts trust only the new authority",
+}
+
+
+def replace(inventory: str, *, pause: bool, downtime: bool) -> None:
+    """Do the steps that remain; with `pause`, only the first."""
+    folder = up.Run(inventory, 0.0).state / "pki"
+    if not (folder / "ca.key").exists():
+        raise UserError(f"{paths.short(folder)} has no certificate authority. Run this where the state folder is.")
+    # It names the step that has not been completed.
+    record = folder / "replacement"
+    if not record.exists():
+        changed_images.refuse_waiting(inventory)
+    names = list(STEPS)
+    first = record.read_text(encoding="utf-8").strip() if record.exists() else names[0]
+    if first not in names:
+        raise UserError(f"{paths.short(record)} must contain one of {', '.join(names)} (it contains {first}).")
+    for number, step in list(enumerate(names, 1))[names.index(first) :]:
+        record.write_text(f"{step}\n", encoding="utf-8")
+        if pause and number > 1:
+            console.print(
+                f"{paths.short(folder / 'ca.crt')} has both authorities. Give it to the clients that trust the "
+                f"previous one, then run: {hint('replace-ca', inventory=inventory)}",
+                markup=False,
+            )
+            return
+        console.print(f"Step {number} of {len(names)}: {STEPS[step]}.", markup=False)
+        up.play(inventory, "replace_ca", variables={"step": step})
+        up.play(inventory, "site")
+        # Parts load a new certificate while they run, but most read the authorities only at their start.
+        if step != "sign":
+            up.play(inventory, "update", variables={"request": "restart", "install": False, "downtime": downtime})
+    record.unlink()
+    console.print(f"The authority is replaced. Save the new one: {hint('backup', inventory=inventory)}", markup=False)

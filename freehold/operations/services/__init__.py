@@ -1,0 +1,1 @@
+"""Work with one service: its replicas, secrets, database and buckets."""

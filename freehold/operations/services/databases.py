@@ -1,0 +1,142 @@
+"""`psql` and `import`: work in the database of a service, as its owner, on the host of the primary."""
+
+from __future__ import annotations
+
+import codecs
+import gzip
+import itertools
+import re
+import shlex
+import subprocess
+import sys
+import tempfile
+import zlib
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+
+from freehold.controller import playbooks
+from freehold.errors import NoAnswerError, UserError, WrongValueError
+
+USERS = (
+    "{{ topology_needs.database_users"
+    " | freehold.platform.needs_users('postgres', needs_secret | default(''), topology_rotation) }}"
+)
+# On the primary, stores the password and prints where. In a command line, other users of the host could read it.
+LEAVE_LOGIN = """
+set -e
+cd /
+test "$(runuser -u postgres -- psql -XAtc 'SELECT pg_is_in_recovery()' </dev/null)" = f
+file=$(mktemp /run/freehold-psql.XXXXXX)
+cat >"$file"
+echo "$file"
+"""
+# A dump can contain commands for the shell. So the client gets a user of its own, no network, and no socket except
+# PostgreSQL's. What it starts ends with it.
+RUN_CLIENT = """
+trap 'rm "$0"' EXIT
+trap exit HUP INT TERM
+systemd-run --quiet --collect --wait --pty --pipe --expand-environment=no \\
+  --property=EnvironmentFile="$0" --property=DynamicUser=yes --property=PrivateNetwork=yes \\
+  --property=PrivateDevices=yes --property=ProtectProc=invisible --property=ProtectHome=yes \\
+  --property='TemporaryFileSystem=/run:ro /var:ro' --property=BindReadOnlyPaths=/run/postgresql \\
+  --setenv=PGHOST=/run/postgresql --setenv=PGCLIENTENCODING=UTF8 --setenv=PSQL_HISTORY=/dev/null --setenv=HOME=/tmp \\
+  "$@"
+"""
+GZIP, CUSTOM_FORMAT = b"\x1f\x8b", b"PGDMP"
+CHUNK_BYTES = 1 << 20
+# pg_dump writes this comment near the start and the end of its SQL.
+HEADER, MARK_BYTES = b"-- PostgreSQL database dump", 4096
+# The last output of psql, unless it has taken the end of its input for data.
+COMMITTED = b"\nCOMMIT\n"
+
+
+@dataclass(frozen=True)
+class Database:
+    """The database of a service, and its owner's login."""
+
+    inventory: str
+    name: str
+    owner: str
+    password: str
+
+    @classmethod
+    def of(cls, inventory: str, service: str) -> Database:
+        """Return the database that a service needs."""
+        asked = playbooks.variables(inventory, "postgres[0]", "topology_needs", "logins", given={"logins": USERS})
+        found = next(iter(asked.values()))
+        names = {one: name for name, users in found["topology_needs"]["used_by"]["postgres"].items() for one in users}
+        if service not in names:
+            known = ", ".join(sorted(names)) or "there is none"
+            raise WrongValueError("service", f"must have `needs.postgres`: {known} (it is {service})")
+        owner = next(one["owner"] for one in found["topology_needs"]["databases"] if one["name"] == names[service])
+        password = next(one["password"] for one in found["logins"] if one["name"] == owner)
+        return cls(inventory, names[service], owner, password)
+
+    def command(self, program: str, *arguments: str, terminal: bool = False) -> list[str]:
+        """Return a command that runs one of PostgreSQL's clients. It works once."""
+        variable = 'PGPASSWORD="{}"\n'.format(re.sub(r'["\\]', r"\\\g<0>", self.password))
+        for ssh, *login in playbooks.log_ins(self.inventory, "postgres").values():
+            leave = [ssh, "-o", "ConnectTimeout=10", *login, shlex.join(["sudo", "sh", "-c", LEAVE_LOGIN])]
+            left = subprocess.run(leave, input=variable, capture_output=True, text=True, check=False)
+            if not left.returncode:
+                client = [program, f"--username={self.owner}", f"--dbname={self.name}", *arguments]
+                remote = shlex.join(["sudo", "sh", "-c", RUN_CLIENT, left.stdout.split()[-1], *client])
+                return [ssh, *["-t"] * terminal, *login, remote]
+        raise NoAnswerError("No host answers as the PostgreSQL primary. `freehold status` shows the hosts.")
+
+
+def psql(inventory: str, service: str) -> int:
+    """Run psql, and return its exit status."""
+    is_person = sys.stdin.isatty()
+    options = [] if is_person else ["--set=ON_ERROR_STOP=1"]
+    command = Database.of(inventory, service).command("psql", *options, terminal=is_person)
+    return subprocess.run(command, check=False).returncode
+
+
+def _chunks(file: Path) -> Iterator[bytes]:
+    """Yield the content of a file that may be compressed with gzip."""
+    try:
+        with file.open("rb") as plain:
+            is_compressed = plain.peek(len(GZIP)).startswith(GZIP)
+            with gzip.GzipFile(fileobj=plain) if is_compressed else plain as dump:
+                yield from iter(lambda: dump.read(CHUNK_BYTES), b"")
+    except (OSError, EOFError, zlib.error) as error:
+        raise UserError(f"{file} cannot be read: {error}. Nothing was imported.") from error
+
+
+def _transaction(file: Path, first: bytes, rest: Iterator[bytes]) -> Iterator[bytes]:
+    """Yield SQL in a transaction. With --single-transaction, psql would also commit if its input ends halfway."""
+    yield b"BEGIN; " + first.removeprefix(codecs.BOM_UTF8)
+    end = first
+    for chunk in rest:
+        yield chunk
+        end = end[-MARK_BYTES:] + chunk
+    if HEADER in first[:MARK_BYTES] and HEADER + b" complete" not in end[-MARK_BYTES:]:
+        raise UserError(f"{file} is cut off: the last lines of pg_dump are missing. Nothing was imported.")
+    yield b"\nCOMMIT;\n"
+
+
+def load(inventory: str, service: str, file: Path) -> None:
+    """Run a dump in one transaction. It can be SQL or in pg_dump's custom format, and compressed with gzip."""
+    chunks = _chunks(file)
+    first = next(chunks, b"")
+    if not first or first.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        raise UserError(f"{file} is {'in UTF-16' if first else 'empty'}. Write it with `pg_dump --file`.")
+    if first.startswith(CUSTOM_FORMAT):
+        client = ["pg_restore", "--single-transaction", "--no-owner", "--no-acl", "--no-comments"]
+        content, sign = itertools.chain([first], chunks), b""
+    else:
+        client = ["psql", "--set=ON_ERROR_STOP=1", "--file=-"]
+        content, sign = itertools.chain(_transaction(file, first, chunks)), COMMITTED
+    database = Database.of(inventory, service)
+    with tempfile.TemporaryFile() as printed:
+        with subprocess.Popen(database.command(*client), stdin=subprocess.PIPE, stdout=printed, bufsize=0) as running:
+            assert running.stdin
+            with suppress(BrokenPipeError):  # the client has printed why it ended
+                running.stdin.writelines(content)
+        printed.seek(0)
+        if running.returncode or not printed.read().endswith(sign):
+            raise UserError(f"The import of {file} failed. See docs/reference/needs.md#move-a-database-in.")
+    print(f"{file} is imported into the database {database.name}.")

@@ -1,0 +1,105 @@
+"""Log in to a host or to a replica, or run a command there."""
+
+from __future__ import annotations
+
+import os
+import re
+import shlex
+import subprocess
+import sys
+from typing import NoReturn
+
+from freehold.controller import playbooks
+from freehold.controller.progress import notes
+from freehold.errors import NoAnswerError, UserError, WrongValueError
+
+WORKER = "orders-worker-1"
+NOT_REACHED = 255  # as ssh ends if it cannot log in
+JOBS = "/usr/local/lib/freehold/replicas/jobs.py"
+ANY_SHELL = ("sh", "-c", "command -v bash >/dev/null && exec bash || exec sh")
+
+
+def _log_ins(inventory: str, host: str) -> dict[str, list[str]]:
+    """Return the commands that log in to a host that the user named."""
+    try:
+        return playbooks.log_ins(inventory, host)
+    except playbooks.NoHostError as error:
+        raise WrongValueError("host", f"must be a host of inventories/{inventory} (it is {host})") from error
+
+
+def log_in(inventory: str, host: str, command: tuple[str, ...]) -> NoReturn:
+    """Replace this process by ssh. Like ssh, pass the words of a command to the host's shell as they are."""
+    found = _log_ins(inventory, host)
+    if host not in found:
+        raise WrongValueError("host", f"must be one host, not a group: {', '.join(found)} (it is {host})")
+    os.execvp("ssh", [*found[host], *command])  # noqa: S606
+
+
+def _command(words: tuple[str, ...]) -> list[str]:
+    """Return the words of a command. make gives all of them as one."""
+    try:
+        return shlex.split(words[0]) if len(words) == 1 else list(words)
+    except ValueError as error:
+        raise WrongValueError("words", f"must close each quote (it is {words[0]})") from error
+
+
+def shell(inventory: str, service: str, host: str, words: tuple[str, ...]) -> int:
+    """Run a shell or a command in the first replica that runs, and return its exit status.
+
+    Raises:
+        UserError: no replica runs.
+        NoAnswerError: no host answers.
+    """
+    command, running, answered = _command(words) or ANY_SHELL, set[str](), False
+    for ssh, *login in (_log_ins(inventory, host) if host else playbooks.log_ins(inventory, "app")).values():
+        ask = [ssh, "-n", "-o", "ConnectTimeout=10", *login, "sudo podman ps --format '{{.Names}}'"]
+        listed = subprocess.run(ask, capture_output=True, text=True, check=False)
+        answered |= listed.returncode != NOT_REACHED
+        replicas = {found[1]: found[0] for found in re.finditer(r"^(\S+)-[1-9]$", listed.stdout, re.MULTILINE)}
+        if service in replicas:
+            is_person = sys.stdin.isatty() and sys.stdout.isatty()
+            enter = ["sudo", "podman", "exec", "--interactive", *["--tty"] * is_person, "--", replicas[service]]
+            remote = shlex.join([*enter, *command])
+            return subprocess.run([ssh, *["-t"] * is_person, *login, remote], check=False).returncode
+        running |= replicas.keys()
+    if not answered:
+        raise NoAnswerError("No host answers over SSH. `freehold status` shows the hosts.")
+    raise UserError(f"No replica of {service} runs. These services run: {', '.join(sorted(running)) or 'none'}.")
+
+
+def run(inventory: str, service: str, words: tuple[str, ...], schedule: str) -> int:
+    """Run a shell, a command or a schedule in a new container, and return its exit status.
+
+    Raises:
+        UserError: no host can run it.
+    """
+    job = ["now", service, schedule] if schedule else ["run", service, *(_command(words) or ANY_SHELL)]
+    group, answered = playbooks.service(inventory, service)["hosts"], False
+    file = shlex.quote(f"/etc/freehold/services/{service}/owner.json")
+    is_ready = f"sudo test -e {file} -a ! -e /var/lib/freehold/update-unfinished"
+    for ssh, *login in playbooks.log_ins(inventory, group).values():
+        # A command whose connection breaks may have done its work, so it is never tried on a second host.
+        ask = [ssh, "-n", "-o", "ConnectTimeout=10", *login, is_ready]
+        if not (status := subprocess.run(ask, capture_output=True, check=False).returncode):
+            terminal = ["-t"] * (sys.stdin.isatty() and sys.stdout.isatty())
+            return subprocess.run([ssh, *terminal, *login, shlex.join(["sudo", JOBS, *job])], check=False).returncode
+        answered |= status != NOT_REACHED
+    if not answered:
+        raise NoAnswerError("No host answers over SSH. `freehold status` shows the hosts.")
+    raise UserError(f"The hosts do not have {service} yet, or are drained. Run `freehold converge` first.")
+
+
+def orders(inventory: str, host: str, words: tuple[str, ...]) -> int:
+    """Run a command of the order service on the first host that answers, and return its exit status.
+
+    Raises NoAnswerError where no host answers.
+    """
+    command = shlex.join(_command(words))
+    commands = _log_ins(inventory, host) if host else playbooks.log_ins(inventory, "app")
+    for name, log_in_command in commands.items():
+        remote = f"sudo podman exec --interactive {WORKER} orders {command}"
+        status = subprocess.run([*log_in_command, remote], check=False).returncode
+        if status != NOT_REACHED:
+            return status
+        notes.print(f"{name} does not answer over SSH.", markup=False)
+    raise NoAnswerError("The command did not run.")

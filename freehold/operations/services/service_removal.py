@@ -1,0 +1,39 @@
+"""`remove`: stop a service that is no longer in the inventory, and on request delete its data."""
+
+from __future__ import annotations
+
+from freehold.commands.command import hint
+from freehold.controller import playbooks
+from freehold.errors import UserError
+from freehold.operations.backup import restore
+from freehold.operations.platform import up
+
+
+def remove(inventory: str, service: str, *, delete_data: bool, confirm: str) -> None:
+    """Apply the inventory, and with `delete_data` delete what has the service's name and is no longer needed.
+
+    Raises:
+        UserError: the inventory still has the service, so nothing would be removed.
+    """
+    found = next(iter(playbooks.variables(inventory, "app[0]", "topology_services", "topology_needs").values()))
+    is_listed = service in (one["name"] for one in found["topology_services"])
+    if not delete_data:
+        if is_listed:
+            raise UserError(f"First remove {service} from `services` in inventories/{inventory}.")
+        up.converge(inventory)
+        print(f"{service} does not run. Its data stays. To delete it:")
+        print(f"    {hint('remove', service=service, delete_data='1', inventory=inventory)}")
+        return
+    users = {kind: names[service] for kind, names in found["topology_needs"]["used_by"].items() if service in names}
+    kept = "".join(f"\nIts {kind} stays, for {', '.join(names)}." for kind, names in users.items())
+    warning = (
+        f"This deletes the database, Valkey, virtual host, bucket, client and volume with the name {service}, even if "
+        f"they were made by hand. Messages are in no backup.{kept}"
+    )
+    name = restore.confirmed(inventory, confirm, warning)
+    up.converge(inventory)
+    recap = up.play(inventory, "remove", variables={"service": service, "confirm": name})
+    if any(host.changed for host in recap.values()):
+        print(f"The data of {service} is deleted.")
+    else:
+        print(f"Nothing was deleted: no unused data has the name {service}.")
