@@ -22,7 +22,7 @@ FREEHOLD = re.compile(rf"{START}freehold ([a-z][^|<>#;&)]*)")
 
 def code(text: str) -> list[str]:
     """Return the lines of code of a page. Code in a sentence is one line, wherever the page is wrapped."""
-    lines = []
+    lines: list[str] = []
     for block, inline, indented in CODE.findall(text):
         lines += block.splitlines() or [inline or indented]
     return [" ".join(line.split()) for line in lines]
