@@ -15,7 +15,7 @@ from pathlib import Path
 import rich_click as click
 from click.shell_completion import get_completion_class
 
-from freehold import paths
+from freehold import __version__, paths
 from freehold.commands import access as access_commands
 from freehold.commands import backup as backup_commands
 from freehold.commands import edge as edge_commands
@@ -67,6 +67,7 @@ SERVICE_NAME = Text("name", r"[A-Za-z0-9@._-]*", "contain only letters, digits a
 
 
 @click.group(cls=Commands, epilog="`COMMAND --help` shows the options of a command and an example.")
+@click.version_option(__version__, message="freehold %(version)s")
 def freehold() -> None:
     """Build and operate a highly available platform for web services on your own servers."""
 

@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from freehold import __version__, paths
 from freehold.controller import specs
 from freehold.dev import command_docs, network_docs, variable_docs
 from freehold.dev.markdown import converted, described, head, row
 
+GALAXY = paths.COLLECTION / "galaxy.yml"
 LONGEST_DEFAULT = 60
 
 
@@ -56,6 +59,7 @@ def outdated() -> dict[Path, str]:
     """Return the outdated pages, each with the text that it should have."""
     wanted = {role.path / "README.md": readme(role) for role in specs.roles()}
     wanted |= {reference.PAGE: reference.page() for reference in (command_docs, network_docs, variable_docs)}
+    wanted[GALAXY] = re.sub(r"(?m)^version: .*", f"version: {__version__}", GALAXY.read_text())
     return {path: text for path, text in wanted.items() if not path.exists() or path.read_text() != text}
 
 

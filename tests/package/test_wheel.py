@@ -19,7 +19,7 @@ import pytest
 import yaml
 from packaging.requirements import Requirement
 
-from freehold import paths
+from freehold import __version__, paths
 from freehold.controller import specs
 from freehold.dev.testing import tracked
 from tests.package.conftest import Installed
@@ -64,11 +64,16 @@ def test_ansible_galaxy_builds_the_same_collection(wheel: Path, tmp_path: Path) 
         assert wanted - set(archive.getnames()) <= {"galaxy.yml"}  # it becomes MANIFEST.json
 
 
+def test_the_command_and_the_wheel_have_one_version(wheel: Path, installed: Installed, tmp_path: Path) -> None:
+    assert wheel.name.startswith(f"freehold-{__version__}-")
+    assert installed.run("freehold", "--version", cwd=tmp_path).stdout == f"freehold {__version__}\n"
+
+
 def test_versions_agree() -> None:
     """Of the package and the collection, and of what they require and what is tested."""
     project = tomllib.loads((paths.HOME / "pyproject.toml").read_text(encoding="utf-8"))["project"]
     galaxy = yaml.safe_load((paths.HOME / "ansible/collections" / PLATFORM / "galaxy.yml").read_text(encoding="utf-8"))
-    assert galaxy["version"] == project["version"]
+    assert galaxy["version"] == __version__
     pinned = dict(re.findall(r"^([\w.-]+)==(\S+)", (paths.HOME / "requirements.txt").read_text(), re.MULTILINE))
     required = [Requirement(line) for line in project["dependencies"]]
     assert [str(one) for one in required if not one.specifier.contains(pinned[one.name.lower()])] == []

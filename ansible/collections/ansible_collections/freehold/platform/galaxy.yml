@@ -1,7 +1,7 @@
 ---
 namespace: freehold
 name: platform
-version: 0.1.0
+version: 0.2.0
 readme: README.md
 authors: [The Freehold authors]
 description: A highly available web-service platform on Debian servers
