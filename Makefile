@@ -18,8 +18,8 @@ TIERS := test-lint test-app test-roles test-system test-vm
 .PHONY: help venv requirements $(COMMANDS) $(TIERS)
 
 help: ## List the commands.
-	awk -F ' *[|] *' '/^[|] `freehold .*`make / { gsub("`", ""); sub("[.] .*", ".", $$3); split($$4, words, " "); \
-	    printf "  make %-13s %s%s\n", words[2], $$3, words[3] ? " Example: " $$4 : "" }' docs/reference/commands.md
+	awk -F ' *[|] *' '/^[|] `make / { gsub("`", ""); split($$2, words, " "); \
+	    printf "  make %-13s %s%s\n", words[2], $$3, words[3] ? " Example: " $$2 : "" }' docs/contributing/make.md
 	awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 	echo "All take INVENTORY=NAME, a folder in inventories/ (default: lab)."
 

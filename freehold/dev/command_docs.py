@@ -1,9 +1,11 @@
-"""The tables of docs/reference/commands.md, made from the descriptions of the commands."""
+"""The tables of the commands and of their make targets, made from the descriptions of the commands."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator
 from functools import partial
+from pathlib import Path
 
 import rich_click as click
 
@@ -19,26 +21,33 @@ from freehold.dev import testing
 from freehold.dev.markdown import code, fill, head, row
 
 PAGE = paths.HOME / "docs/reference/commands.md"
+MAKE_PAGE = paths.HOME / "docs/contributing/make.md"
 PANELS = (START, OPERATE, maintenance_commands.PANEL, backup_commands.PANEL, DEVELOP)
 
 
-def page() -> str:
-    """Return the page with tables that match the commands."""
-    return fill(PAGE, lambda name: TABLES[name]())
+def page(path: Path = PAGE) -> str:
+    """Return a page with tables that match the commands."""
+    return fill(path, lambda name: TABLES[name]())
 
 
 def _commands(panel: str) -> Iterator[str]:
-    yield from head("command", "what it does", "with make")
+    yield from head("command", "what it does")
     for command in freehold.commands.values():
         if isinstance(command, Command) and command.panel == panel:
-            make = command.example(MAKE) if command.is_target else ""
-            yield row(code(f"freehold {command.name}"), str(command.help), code(make))
+            yield row(code(f"freehold {command.name}"), str(command.help))
 
 
-def _tiers() -> Iterator[str]:
-    yield from head("command", "what it does", "with make")
+def _targets() -> Iterator[str]:
+    """Yield the rows that `make help` prints."""
+    yield from head("target, with an example", "what it does", "more variables")
+    for command in freehold.commands.values():
+        if isinstance(command, Command) and command.is_target:
+            example = command.example(MAKE)
+            variables = (one.typed(_example(one), make=True) for one in command.described if one is not INVENTORY)
+            more = ", ".join(code(variable) for variable in variables if variable not in example)
+            yield row(code(example), re.split(r"(?<=\.)\s", str(command.help))[0], more)
     for name, tier in (testing.TIERS | testing.SLOW).items():
-        yield row(code(f"freehold test {name}"), str(tier.__doc__).partition("\n")[0], code(f"make test-{name}"))
+        yield row(code(f"make test-{name}"), str(tier.__doc__).partition("\n")[0], "")
 
 
 def _lab() -> Iterator[str]:
@@ -49,24 +58,26 @@ def _lab() -> Iterator[str]:
 
 
 def _options() -> Iterator[str]:
-    yield from head("command", "option, with an example", "with make", "default", "meaning")
+    yield from head("command", "option, with an example", "default", "meaning")
     yield _option("all", INVENTORY)
     for command in freehold.commands.values():
         if isinstance(command, Command):
             yield from (_option(code(command.name), one) for one in command.described if one is not INVENTORY)
 
 
+def _example(option: Described) -> str:
+    return "1" if isinstance(option, click.Option) and option.is_flag else option.example
+
+
 def _option(command: str, option: Described) -> str:
-    is_flag = isinstance(option, click.Option) and option.is_flag
-    value = "1" if is_flag else option.example
-    typed, make = option.typed(value, make=False) or option.metavar, option.typed(value, make=True)
-    default = option.default if isinstance(option.default, str | int | float) and not is_flag else ""
-    return row(command, code(typed), code(make), code(default), str(option.help))
+    typed = option.typed(_example(option), make=False) or option.metavar
+    default = option.default if type(option.default) in (str, int, float) else ""
+    return row(command, code(typed), code(default), str(option.help))
 
 
 TABLES: dict[str, Callable[[], Iterator[str]]] = {
     **{panel: partial(_commands, panel) for panel in PANELS},
-    "tiers": _tiers,
+    "targets": _targets,
     "lab": _lab,
     "options": _options,
 }

@@ -59,6 +59,7 @@ def outdated() -> dict[Path, str]:
     """Return the outdated pages, each with the text that it should have."""
     wanted = {role.path / "README.md": readme(role) for role in specs.roles()}
     wanted |= {reference.PAGE: reference.page() for reference in (command_docs, network_docs, variable_docs)}
+    wanted[command_docs.MAKE_PAGE] = command_docs.page(command_docs.MAKE_PAGE)
     wanted[GALAXY] = re.sub(r"(?m)^version: .*", f"version: {__version__}", GALAXY.read_text())
     return {path: text for path, text in wanted.items() if not path.exists() or path.read_text() != text}
 

@@ -13,6 +13,7 @@ from freehold.dev.testing import tracked
 
 ROOT = Path(__file__).resolve().parents[2]
 PAGES = tracked("*.md")
+FIRST_STEPS = {"README.md": {"make", "make up", "make test"}, "docs/how-to/install.md": {"make venv"}}
 CODE = re.compile(r"^ *```\w*\n(.*?)^ *```|<!--.*?-->|`([^`]+)`|^ {4,}([^`\n]+)$", re.DOTALL | re.MULTILINE)
 # A program at the start of a line, or after what starts another command.
 START = r"(?:^|\$\(|&& |\| |/bin/|^(?:[A-Z_]+=\S+ )+)"
@@ -45,6 +46,13 @@ def unknown(line: str) -> list[str]:
 def test_commands_and_their_options_exist(page: str) -> None:
     lines = [found for line in code((ROOT / page).read_text(encoding="utf-8")) for found in FREEHOLD.findall(line)]
     assert {line: words for line in lines if (words := unknown(line))} == {}
+
+
+@pytest.mark.parametrize("page", [page for page in PAGES if not page.startswith("docs/contributing/")])
+def test_make_is_only_for_the_first_steps_and_for_contributors(page: str) -> None:
+    """Users of the package have no Makefile."""
+    lines = code((ROOT / page).read_text(encoding="utf-8"))
+    assert {found for line in lines for found in MAKE.findall(line)} == FIRST_STEPS.get(page, set())
 
 
 def test_commands_are_found_wherever_a_page_has_code() -> None:
