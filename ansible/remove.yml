@@ -33,16 +33,7 @@
         name: "{{ __remove_part.role }}"
         tasks_from: remove
       vars:
-        __removed_name: "{{ __remove_part.prefix | default('') }}{{ service }}"
-      when:
-        - __remove_part.group in group_names and __remove_part.group not in topology_idle_stores
-        - __removed_name not in topology_needs.used_by[__remove_part.need]
-      loop:
-        - {need: postgres, role: patroni, group: postgres}
-        - {need: valkey, role: valkey, group: valkey}
-        - {need: rabbitmq, role: rabbitmq, group: rabbitmq}
-        - {need: bucket, role: swift, group: postgres}
-        - {need: login, role: keycloak, group: identity}
-        - {need: volume, role: service, group: app}
-        - {need: bucket, role: swift, group: postgres, prefix: volume-}
+        __removed_name: "{{ __remove_part.name }}"
+      when: __remove_part.group in group_names and __remove_part.group not in topology_idle_stores
+      loop: "{{ topology_needs | freehold.platform.unused_data(service | string) }}"
       loop_control: {loop_var: __remove_part}

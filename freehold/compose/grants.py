@@ -18,18 +18,11 @@ from freehold.compose.inventory import Inventory, whole_number
 from freehold.compose.origin import Origin
 from freehold.compose.record import Owner
 from freehold.compose.service import Service
+from freehold.model.needs import OWN_KINDS
+from freehold.model.needs.bucket import VOLUME_PREFIX
 
 # What a project can own, by the key of a grant.
-OWNED = {
-    "service": "name",
-    "postgres": "database",
-    "valkey": "Valkey",
-    "rabbitmq": "virtual host",
-    "bucket": "bucket",
-    "login": "login client",
-    "encryption": "key",
-    "volume": "volume",
-}
+OWNED = {"service": "name", **{name: kind.noun for name, kind in OWN_KINDS.items()}, "volume": "volume"}
 # What only the inventory can give.
 GIVEN = {
     "secret": "is a variable of the inventory",
@@ -44,7 +37,6 @@ FREE = {
     "extension": "btree_gin btree_gist citext cube dict_int fuzzystrmatch hstore intarray isn lo ltree pg_trgm "
     "pgcrypto pgvector plpgsql seg tablefunc tcn tsm_system_rows tsm_system_time unaccent uuid-ossp vector",
 }
-VOLUME_BUCKET = "volume-"
 
 
 class Reach:
@@ -101,7 +93,7 @@ class Reach:
         what = f"the {OWNED[kind]} {name}"
         if user := self._users.get((kind, name)):
             return f"{what} belongs to {user}"
-        if kind == "bucket" and name.startswith(VOLUME_BUCKET):
+        if kind == "bucket" and name.startswith(VOLUME_PREFIX):
             return f"{what} is for the backups of a volume"
         if not self._has_prefix(name):
             is_longer = name.startswith(f"{self._project}-")

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
+from freehold.model.needs import KINDS
 from freehold.service_data.service_texts import values_at
 
 # The keys whose values are names, with the kind of each.
@@ -32,8 +33,10 @@ def texts(entry: Mapping[str, Any], key: str) -> list[str]:
 
 def of_need(service: str, kind: str, need: Mapping[str, Any]) -> tuple[str, str]:
     """Return the kind and the name of what a need leads to, with the defaults of the roles."""
-    if need.get("from") is not None or kind == "mail":
-        return "external", "mail" if need.get("from") is None else str(need["from"])
+    if need.get("from") is not None:
+        return "external", str(need["from"])
+    if kind in KINDS and (usual := KINDS[kind]().external):
+        return "external", usual
     return kind, service if need.get("name") is None else str(need["name"])
 
 

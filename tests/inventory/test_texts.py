@@ -20,7 +20,6 @@ from ansible_collections.freehold.platform.plugins.filter import (
     edge_routes,
     edge_tcp,
     needs,
-    needs_options,
     schedules,
     service_container,
     service_defaults,
@@ -30,6 +29,8 @@ from ansible_collections.freehold.platform.plugins.filter import (
 )
 
 from freehold.controller import secrets, specs
+from freehold.model import section
+from freehold.model.needs import KINDS
 from freehold.service_data import image_names, service_texts
 from tests.inventory.conftest import ROOT, Inventory, run_playbook
 from tests.support.texts import ENDS, ENTRIES, MARK, WHOLE, Place, key_of, places, spoiled
@@ -56,7 +57,7 @@ RAW = {
     "waf": waf_options.KEYS,
     "settings": ["LEVEL"],
     "aliases": ["postgres"],
-    **{f"needs.{kind}": options for kind, options in needs_options.OPTIONS.items()},
+    **{f"needs.{kind}": section.keys(need) for kind, need in KINDS.items()},
 }
 # The roles that write files from entries, by a host that has them.
 FILES: dict[str, dict[str, object]] = {
@@ -98,7 +99,7 @@ def test_every_role_that_reads_entries_is_rendered() -> None:
 def problems(given: dict[str, Any]) -> list[str]:
     """Return what the filters of the roles' rules say about an entry."""
     entry = {"image": IMAGE, **given}
-    full = needs_options.with_needs(service_defaults.with_defaults({"routes": [], "egress": [], **entry}))
+    full = needs.with_needs(service_defaults.with_defaults({"routes": [], "egress": [], **entry}))
     wafs = [waf_operations.with_shapes(one, str(ROOT)) for one in waf_options.wafs([full])]
     return [
         *service_texts.text_problems(full),

@@ -17,8 +17,8 @@ from botocore.config import Config
 from botocore.exceptions import ClientError
 
 from freehold.controller.vault import Vault
+from freehold.model.needs.bucket import bucket_keys
 from freehold.operations.security import rotation
-from tests.support import plugins
 from tests.support.commands import freehold
 from tests.support.site import Site
 
@@ -63,7 +63,7 @@ def contents(s3: Any, prefix: str, bucket: str = PUBLIC) -> dict[str, bytes]:  #
 
 def _accepts(secret: str) -> bool:
     """Return whether the key that comes from a secret can write. Clients repeat requests that a restart interrupts."""
-    key = plugins.load("filter/bucket_keys").bucket_keys([{"name": PUBLIC}], secret)[PUBLIC]
+    key = bucket_keys([{"name": PUBLIC}], secret)[PUBLIC]
     with closing(client(access(PUBLIC) | {"AWS_SECRET_ACCESS_KEY": key}, attempts=4)) as s3:
         try:
             s3.put_object(Bucket=PUBLIC, Key="key-test", Body=b"text")

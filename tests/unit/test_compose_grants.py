@@ -12,13 +12,14 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.freehold.platform.plugins.filter import needs_options
 
 from freehold import paths
 from freehold.compose import document, entries, grants, origin, record, report, uses
 from freehold.compose.inventory import GRANTS, Inventory
 from freehold.compose.plan import Plan, make
 from freehold.controller import specs
+from freehold.model.needs import KINDS
+from freehold.model.section import keys
 
 STORES = ("postgres", "valkey", "rabbitmq", "bucket", "login", "encryption")
 OTHERS: list[dict[str, Any]] = [
@@ -133,7 +134,7 @@ def test_its_own_needs_no_grant(tmp_path: Path, web: str) -> None:
 def test_each_key_is_judged_or_concerns_only_the_service() -> None:
     judged = {key.partition(".")[0] for key in uses.KEYS} | {"routes"}
     assert {*entries.REPLACING, *entries.COMBINED} == judged | set(ONLY_ITS_OWN.split())
-    assert {kind for kind, options in needs_options.OPTIONS.items() if "name" in options} <= set(grants.OWNED)
+    assert {kind for kind, need in KINDS.items() if "name" in keys(need)} <= set(grants.OWNED)
     assert set(grants.FREE["egress"].split()) == set(
         specs.read(paths.ROLES / "topology").defaults["topology_endpoints"]
     )

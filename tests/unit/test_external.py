@@ -52,6 +52,8 @@ def test_the_firewall_opens_one_port_and_nothing_is_created(kind: str, entry: ob
         ("postgres", RDS | {"owner": "admin"}, "`external.it` lacks owner_password"),
         ("postgres", RDS | {"networks": "10.0.0.0/8"}, "`external.it.networks` must be a list of IPv4 networks"),
         ("postgres", RDS | {"networks": ["10.0.0.0/8 } accept"]}, "`external.it.networks` must be a list"),
+        ("postgres", RDS | {"networks": ""}, "`external.it.networks` must be a list"),
+        ("bucket", S3 | {"url": "https://s3.example.com:65536"}, "`external.it.url` must be an address"),
         ("postgres", RDS | {"ca": "files/rds.pem"}, "`external.it.ca` must be the text of a certificate"),
         ("bucket", S3 | {"url": "s3.example.com"}, "`external.it.url` must be an address such as https://"),
         ("mail", MAIL | {"pass": SECRET}, "(it has pass)"),

@@ -6,14 +6,17 @@ from typing import Any
 from urllib.parse import urlsplit
 
 import pytest
-from ansible_collections.freehold.platform.plugins.filter.needs import all_needs, needs_clashes, own_valkeys
-from ansible_collections.freehold.platform.plugins.filter.needs_credentials import needs_given, needs_users
-from ansible_collections.freehold.platform.plugins.filter.needs_options import OPTIONS, with_needs
+from ansible_collections.freehold.platform.plugins.filter.needs import all_needs, needs_given, with_needs
 from ansible_collections.freehold.platform.plugins.filter.service_defaults import with_defaults
 from ansible_collections.freehold.platform.plugins.filter.service_files import service_files
 
 from freehold import paths
 from freehold.controller import specs
+from freehold.model import section
+from freehold.model.needs import KINDS
+from freehold.model.needs.valkey import own_valkeys
+from freehold.model.passwords import needs_users
+from freehold.model.resources import has_passwords, needs_clashes, unused_data
 from freehold.operations.security import rotation
 
 URL = "https://example.org"
@@ -174,8 +177,25 @@ def test_credentials_are_secret_files_that_leave_with_the_need() -> None:
     assert {file["dest"] for file in with_password if file["dest"].endswith(".env")} < set(tree(service())["absent"])
 
 
+@pytest.mark.parametrize("kind", KINDS)
+def test_the_secret_is_required_exactly_where_a_password_follows_from_it(kind: str) -> None:
+    shop = service(needs={kind: {}})
+    assert has_passwords(all_needs([shop], URL)) == (given(shop, "one") != given(shop, "another"))
+
+
+def test_only_data_that_no_service_uses_is_deleted() -> None:
+    def roles(**keys: object) -> list[tuple[str, str]]:
+        return [(one["role"], one["name"]) for one in unused_data(all_needs([service("blog", **keys)], URL), "shop")]
+
+    of_needs = [(role, "shop") for role in ("patroni", "valkey", "rabbitmq", "swift", "keycloak")]
+    of_volume = [("service", "shop"), ("swift", "volume-shop")]
+    assert roles(needs=EVERYTHING) == of_needs + of_volume
+    assert roles(needs={kind: {"name": "shop"} for kind in EVERYTHING}) == of_volume
+    assert roles(volumes=["shop:/data"]) == of_needs
+
+
 def test_validation_accepts_every_need_and_option() -> None:
     declared = specs.read(paths.ROLES / "topology").options["services"]["options"]["needs"]["options"]
     assert {kind: set(one["options"]) for kind, one in declared.items()} == {
-        kind: set(options) for kind, options in OPTIONS.items()
+        kind: set(section.keys(need)) for kind, need in KINDS.items()
     }

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.freehold.platform.plugins.filter.bucket_quotas import bucket_quotas
 from ansible_collections.freehold.platform.plugins.filter.database_quotas import database_quotas
 from ansible_collections.freehold.platform.plugins.filter.needs import all_needs
+
+from freehold.model.needs.bucket import bucket_quotas
 
 
 def test_a_bucket_without_a_quota_of_its_own_gets_the_default() -> None:

@@ -11,33 +11,17 @@ from urllib.parse import unquote
 from ansible_collections.freehold.platform.plugins.filter.service_volumes import read_volumes
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
+from freehold.model.need import IN_COMMANDS, OWN, USE
+from freehold.model.needs import read_needs
+from freehold.model.section import Place
 from freehold.service_data.secret_versions import current
 
 # The kind of a thing, its name, and what is allowed.
 Right = tuple[str, str, str]
-USE, OWN, IN_COMMANDS = "read, write", "read, write, change tables", " (in pre_deploy and run)"
-NEEDS = {
-    "postgres": ("database", USE),
-    "valkey": ("valkey", USE),
-    "rabbitmq": ("queues", "read, write, declare"),
-    "bucket": ("bucket", USE),
-    "login": ("login", "log users in"),
-    "encryption": ("key", "encrypt, decrypt"),
-    "mail": ("mail", "send"),
-}
 # A password is of no use without one of these in `egress`. The edge publishes logins and buckets.
 WAYS = {"database": {"postgres"}, "valkey": {"valkey"}, "queues": {"rabbitmq", "rabbitmq_proxy"}}
 ON_HOSTS = {"read": "read status and logs", "operate": "read, restart services, run schedules", "administer": "root"}
 IN_GRAFANA = {"read": "Viewer", "operate": "Editor", "administer": "Admin"}
-
-
-def _by_needs(service: Mapping[str, Any]) -> Iterator[Right]:
-    for key, need in service["needs"].items():
-        kind, may = NEEDS[key]
-        name = f"external.{need['from']}" if "from" in need else need["name"] + ":*" * bool(need.get("cluster"))
-        yield kind, name, OWN if need.get("owner") else may
-        if key == "postgres" and not need.get("owner"):
-            yield kind, name, OWN + IN_COMMANDS
 
 
 def _passwords(host: Mapping[str, Any]) -> Iterator[tuple[object, Right]]:
@@ -83,8 +67,9 @@ def _services(inventory: Mapping[str, Any]) -> Iterator[tuple[str, ...]]:
             *service["settings"].values(),
             *(s.value for s in own.values()),
         ]
+        needs = read_needs(service["needs"], Place(service["name"]))
         rights = [
-            *_by_needs(service),
+            *(right for need in needs.values() for right in need.rights()),
             *(("volume", one.name, "read" if one.mode == "ro" else USE) for one in read_volumes(service)[0]),
             *_by_values(values, passwords, egress),
             *((*one[:2], one[2] + IN_COMMANDS) for one in _by_values([*map(secrets.get, once)], passwords, egress)),

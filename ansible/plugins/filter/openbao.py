@@ -6,11 +6,13 @@ import base64
 import hashlib
 import hmac
 import json
+import sys
 from collections.abc import Iterable, Iterator, Sequence
+from pathlib import Path
 from typing import Any
 
-from ansible_collections.freehold.platform.plugins.filter.needs_credentials import needs_password
-from ansible_collections.freehold.platform.plugins.filter.rotation import Rotation, valid_passwords
+sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
+from freehold.model.passwords import Rotation, needs_password, valid_passwords
 
 # Two engines with the same keys. The host proxy sends requests to decrypt to the second, which gets new versions first.
 WRITING, READING = "transit", "reading"

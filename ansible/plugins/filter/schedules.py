@@ -4,13 +4,17 @@ from __future__ import annotations
 
 import hashlib
 import re
+import sys
 import zoneinfo
 from collections.abc import Iterator, Mapping
 from functools import cache
+from pathlib import Path
 from typing import Any
 
 from ansible_collections.freehold.platform.plugins.filter.cron import calendar_events
-from ansible_collections.freehold.platform.plugins.filter.needs_options import NAME
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
+from freehold.model.forms import NAME_PATTERN as NAME
 
 DEFAULTS = {"timezone": "UTC", "timeout_seconds": 3600, "retries": 0}
 LIMITS = {"timeout_seconds": range(1, 7 * 86400 + 1), "retries": range(11)}

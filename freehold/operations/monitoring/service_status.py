@@ -10,6 +10,9 @@ from typing import Any
 from freehold.controller import playbooks
 from freehold.controller.progress import console
 from freehold.errors import FAILED, NO_ANSWER
+from freehold.model.need import Need
+from freehold.model.needs import own_needs, read_needs
+from freehold.model.section import Place
 from freehold.operations.monitoring import status
 
 
@@ -31,45 +34,17 @@ def _parts(answers: status.Answers, part: str) -> dict[str, Any]:
     return {host: one[part] for host, one in answers.items() if isinstance(one.get(part), dict)}
 
 
-def _postgres(need: dict[str, Any], answers: status.Answers) -> str:
-    return ", ".join(
-        f"database {need['name']} on {host}, {one['mb']} MB, {one['connections']} connections"
-        for host, one in _parts(answers, "postgres").items()
-    )
+def _needs(service: dict[str, Any]) -> dict[str, Need]:
+    return read_needs(service["needs"], Place(service["name"]))
 
 
-def _valkey(need: dict[str, Any], answers: status.Answers) -> str:
-    if need.get("cluster"):
-        return f"user {need['name']} in the shared cluster {'cache' if need.get('evict') else 'sessions'}"
-    servers = _parts(answers, "valkey")
-    replicas = sum(one["follows"] for one in servers.values())
-    return ", ".join(
-        f"{need['name']} on {host}, {one['used_mb']} of {one['most_mb']} MB, {replicas} replicas"
-        for host, one in servers.items()
-        if one["primary"] and (replicas or not one["needs_replicas"])
-    )
-
-
-def _rabbitmq(need: dict[str, Any], answers: status.Answers) -> str:
-    for queues in _parts(answers, "rabbitmq").values():
-        lengths = ", ".join(f"{name} {messages}" for name, messages in sorted(queues.items()))
-        return f"virtual host {need['name']}, " + (f"messages in {lengths}" if lengths else "no queues")
-    return ""
-
-
-def _encryption(need: dict[str, Any], answers: status.Answers) -> str:
-    hosts = ", ".join(_parts(answers, "encryption"))
-    return hosts and f"key {need['name']} on {hosts}"
-
-
-def _described(kind: str, need: dict[str, Any], answers: status.Answers) -> str:
-    """Return the state of a need in words, or nothing if it is not available."""
-    if "from" in need:
-        return f"external.{need['from']}, not checked"
-    if kind in ("bucket", "login"):
-        return f"{'bucket' if kind == 'bucket' else 'client'} {need['name']}, not checked"
-    ways = {"postgres": _postgres, "valkey": _valkey, "rabbitmq": _rabbitmq, "encryption": _encryption}
-    return ways[kind](need, answers)
+def _described(needs: dict[str, Need], answers: status.Answers) -> dict[str, str]:
+    """Return the state of each need in words, or nothing if it is unavailable."""
+    own = own_needs(needs)
+    return {
+        kind: own[kind].status(_parts(answers, kind)) if kind in own else f"external.{need.external}, not checked"
+        for kind, need in needs.items()
+    }
 
 
 def _last_run(run: dict[str, Any]) -> str:
@@ -107,7 +82,7 @@ def summarise(service: dict[str, Any], answers: status.Answers) -> ServiceStatus
         service["name"],
         images=sorted({one["image"] for one in answers.values() if one.get("image")}),
         replicas={host: units for host, units in _parts(answers, "replicas").items() if units},
-        needs={kind: _described(kind, need, answers) for kind, need in service["needs"].items()},
+        needs=_described(_needs(service), answers),
         problems=[f"{host}: {one['problem']}" for host, one in answers.items() if one.get("problem")],
     )
     found.problems += [
@@ -134,7 +109,7 @@ def summarise(service: dict[str, Any], answers: status.Answers) -> ServiceStatus
 def show(inventory: str, name: str, *, as_json: bool) -> int:
     """Print the status of a service and return the exit status."""
     service = playbooks.service(inventory, name)
-    own = {kind: need["name"] for kind, need in service["needs"].items() if "from" not in need}
+    own = {kind: need.name for kind, need in own_needs(_needs(service)).items()}
     asked = [*own.items(), *(("volume", one) for one in _volumes(service))]
     answers = status.ask(inventory, "service", name, *map(":".join, asked))
     found = summarise(service, answers)

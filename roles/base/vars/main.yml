@@ -42,9 +42,7 @@ __base_rules:
     msg: >-
       sample_shop_enabled is false, but `services` has the sample shop, which cannot run without its database and
       queues. Remove its entries from `services`.
-  - that: needs_secret | default('') | string | length > 0
-      or not (topology_needs.databases or topology_needs.vhosts or topology_needs.clients
-              or topology_needs.used_by.valkey or topology_needs.used_by.encryption)
+  - that: needs_secret | default('') | string | length > 0 or not topology_needs | freehold.platform.has_passwords
     msg: >-
       needs_secret is empty, and the passwords for `needs` of services are derived from it. In the lab `make up`
       generates it; elsewhere set it in inventories/NAME/group_vars/all/vault.yml.

@@ -1,0 +1,129 @@
+"""The need `postgres`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Annotated, Any, Self
+from urllib.parse import quote
+
+import msgspec
+
+from freehold.model import forms
+from freehold.model.external import Host, Line, Port, Server, login
+from freehold.model.need import AUTHORITY, BUNDLE, IN_COMMANDS, OWN, USE, Consumer, Entry, OwnNeed, Platform, Shared
+from freehold.model.passwords import needs_login
+
+OWNER = "_owner"
+CONNECTIONS = 10
+# For migrations and imports.
+OWNER_CONNECTIONS = 3
+# Extensions that PostgreSQL's own package lacks, with the end of their package's name.
+PACKAGES = {"vector": "pgvector"}
+_EXTENSIONS = forms.list_of(forms.text("[a-z][a-z0-9_-]{0,62}", ""), "a list of names such as [pg_trgm, vector]")
+
+
+class Database(Server, frozen=True):
+    """A database outside the platform."""
+
+    pairs = (("owner", "owner_password"),)
+
+    host: Host
+    """The server in `DATABASE_URL`."""
+    database: Line
+    user: Line
+    password: Line
+    read_host: Host = ""
+    """The server in `DATABASE_READ_URL`, by default `host`."""
+    owner: Line = ""
+    """The user for `pre_deploy`, and for a need with `owner: true`. By default `user`."""
+    owner_password: Line = ""
+    port: Port = 5432
+    sslmode: Annotated[str, forms.choice("verify-full", "verify-ca", "require", "disable")] = "verify-full"
+    """Or `verify-ca`, `require`, `disable`. To verify RDS, put the bundle of AWS into `ca`."""
+
+    def address(self) -> tuple[list[str], int]:
+        return [self.host, self.read_host or self.host], self.port
+
+    def variables(self, *, as_owner: bool) -> dict[str, str]:
+        user = login(self.owner, self.owner_password) if as_owner and self.owner else login(self.user, self.password)
+        # With this file, libpq would verify the certificate for `require` too.
+        trust = f"&sslrootcert={BUNDLE}" * self.sslmode.startswith("verify")
+        end = f"{self.port}/{quote(self.database, safe='')}?sslmode={self.sslmode}{trust}"
+        return {
+            "DATABASE_URL": f"postgresql://{user}{self.host}:{end}",
+            "DATABASE_READ_URL": f"postgresql://{user}{self.read_host or self.host}:{end}",
+        }
+
+
+class Postgres(OwnNeed, frozen=True):
+    """A database, an owner for migrations, and a user for requests."""
+
+    position = 10
+    noun = "database"
+    endpoint = "postgres"
+    right = ("database", USE)
+    server = Database
+    files = ("DATABASE_URL", "DATABASE_READ_URL")
+    url_variable = "DATABASE_URL"
+    has_host_name = True
+    usual_port = (5432, "postgres_read_write")
+    only_with = {"from": ("owner",)}
+    removed_by = ("patroni", "postgres")
+
+    owner: bool = False
+    """The replicas log in as the owner too. Use it if your program creates its tables when it starts, or needs `LISTEN`
+    or session locks. Each open session then takes one of the `connections`, and too many keep `pre_deploy` waiting."""
+    connections: Annotated[int, forms.number(1, 9999, "a number from 1 to 9999")] = CONNECTIONS
+    """Connections to PostgreSQL for all replicas together. Further clients wait for up to 30 s."""
+    extensions: Annotated[tuple[str, ...], _EXTENSIONS] = ()
+    """Such as `[pg_trgm, vector]`: those that come with PostgreSQL, and `vector` (pgvector)."""
+    source: Entry | None = msgspec.field(name="from", default=None)
+    """Name of an entry of `external`. The service then uses that database."""
+
+    @property
+    def is_owner(self) -> bool:
+        return self.owner
+
+    def rights(self) -> Iterator[tuple[str, str, str]]:
+        for kind, name, _ in super().rights():
+            yield from ((kind, name, may) for may in ([OWN] if self.owner else [USE, OWN + IN_COMMANDS]))
+
+    def variables(self, service: Consumer, platform: Platform, *, one_off: bool) -> dict[str, str]:
+        user = needs_login(platform.secret, "postgres", self.name + OWNER * (one_off or self.owner), platform.rotation)
+        return {
+            variable: f"postgresql://{user}@postgres.{platform.domain}:{platform.ports[port]}/{self.name}"
+            f"?sslmode=verify-full&sslrootcert={AUTHORITY}"
+            for variable, port in (("DATABASE_URL", "postgres_read_write"), ("DATABASE_READ_URL", "postgres_read_only"))
+        }
+
+    def status(self, reports: Mapping[str, Any]) -> str:
+        return ", ".join(
+            f"database {self.name} on {host}, {one['mb']} MB, {one['connections']} connections"
+            for host, one in reports.items()
+        )
+
+    @classmethod
+    def taken_names(cls, name: str, resources: Mapping[str, Any]) -> list[str]:
+        return [name, name + OWNER]
+
+    @classmethod
+    def resources(cls, used: Sequence[Shared[Self]], url: str) -> dict[str, Any]:
+        databases = list(map(cls._database, used))
+        return {
+            "databases": databases,
+            "database_packages": sorted({PACKAGES[e] for one in databases for e in one["extensions"] if e in PACKAGES}),
+            "database_users": [{"name": name} for one in databases for name in (one["owner"], one["name"])],
+        }
+
+    @classmethod
+    def _database(cls, shared: Shared[Self]) -> dict[str, Any]:
+        connections = max(shared.values("connections"), default=CONNECTIONS)
+        as_owner = [one.owner for one in shared.needs.values()]
+        return {
+            "name": shared.name,
+            "owner": shared.name + OWNER,
+            "users": [shared.name],
+            "extensions": ["vector" if name == "pgvector" else name for name in shared.items("extensions")],
+            "connections": 1 if all(as_owner) else connections,
+            "owner_connections": OWNER_CONNECTIONS + connections * any(as_owner),
+        }
