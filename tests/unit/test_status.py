@@ -176,6 +176,30 @@ def test_what_is_wrong_is_in_the_exit_status(host: str, answer: dict[str, Any], 
     assert found.exit_status == 1
 
 
+@pytest.mark.parametrize(
+    ("versions", "shown"),
+    [
+        (status.PATCHED, ""),
+        ({"patroni": "4.1.0"}, "those of patroni are for 4.0.7, but data1 has 4.1.0"),
+        (status.PATCHED | {"rabbitmq-server": "4.1.3"}, "those of rabbitmq-server are for 4.0.5, but data1 has 4.1.3"),
+    ],
+)
+def test_patches_for_another_version_are_shown(
+    versions: dict[str, str], shown: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """The exit status stays 0, because the manual recommends a newer RabbitMQ. ops1 has neither package."""
+    found = status.summarise("lab", HOSTS, ANSWERS | {"data1": ANSWERS["data1"] | {"versions": versions}})
+    monkeypatch.setattr(status, "read", lambda _: found)
+    assert status.show("lab") == 0
+    line = " ".join(capsys.readouterr().out.split()).partition(" patches ")[2]
+    assert line == (shown and f"{shown}. See {status.PATCHES_PAGE}")
+
+
+def test_the_page_of_patches_has_the_same_versions() -> None:
+    page = (paths.HOME / status.PATCHES_PAGE).read_text(encoding="utf-8")
+    assert dict(re.findall(r"(?m)^\| `([a-z-]+)` \| ([\d.]+) \|", page)) == status.PATCHED
+
+
 def test_only_stores_of_the_inventory_are_missed() -> None:
     """Valkey and RabbitMQ are optional."""
     without_queues = ANSWERS | {"data1": ANSWERS["data1"] | {"rabbitmq": []}}

@@ -23,6 +23,9 @@ NO_SWITCH = "none: nobody notices if the alerts fail. Set alertmanager_dead_mans
 RUNNING = {"running", "listening", "exited", "reloading"}
 # Alerts fire if anything is wrong, but for this one: it always fires, to show that alerting works.
 HEARTBEAT = "DeadMansSwitch"
+# The version of each package that Freehold's patches are written for.
+PATCHED = {"patroni": "4.0.7", "rabbitmq-server": "4.0.5"}
+PATCHES_PAGE = "docs/reference/upstream-patches.md"
 
 Answers = dict[str, dict[str, Any]]
 
@@ -75,6 +78,7 @@ class Status:
     has_dead_mans_switch: bool = False
     backups: str = ""
     restarts: dict[str, list[str]] = field(default_factory=dict)
+    patches: list[str] = field(default_factory=list)
     idle_stores: list[str] = field(default_factory=list)
     skipped: dict[str, str] = field(default_factory=dict)
     problems: list[str] = field(default_factory=list)
@@ -139,6 +143,7 @@ def summarise(inventory: str, variables: Answers, answers: Answers) -> Status:
     _add_own_valkeys(status, answers)
     _add_alerts(status, answers)
     _add_restarts(status, answers)
+    _add_patches(status)
     _add_public_certificates(status, answers)
     status.problems += [f"{host}: {answer['problem']}" for host, answer in answers.items() if answer.get("problem")]
     status.problems += [
@@ -277,6 +282,14 @@ def _add_restarts(status: Status, answers: Answers) -> None:
             status.problems.append(f"{host}: its update has not ended, or it is drained. If no update runs, resume it")
 
 
+def _add_patches(status: Status) -> None:
+    """Add each patched package that a host has in another version. That is no problem: it may need no patch."""
+    for package, wanted in PATCHED.items():
+        found = {name: host.versions.get(package, wanted) for name, host in status.hosts.items()}
+        if others := ", ".join(f"{name} has {version}" for name, version in found.items() if version != wanted):
+            status.patches.append(f"those of {package} are for {wanted}, but {others}")
+
+
 def _add_public_certificates(status: Status, answers: Answers) -> None:
     """Add each edge host whose public certificate clients refuse."""
     for host, answer in answers.items():
@@ -343,6 +356,7 @@ def _print(status: Status) -> None:
         "packages to update": ", ".join(f"{name} {host.updates}" for name, host in status.hosts.items() if host.updates)
         or "none",
         "hosts to restart": "; ".join(f"{name}: {', '.join(why)}" for name, why in status.restarts.items()),
+        "patches": f"{'; '.join(status.patches)}. See {PATCHES_PAGE}" if status.patches else "",
     }
     for name, text in lines.items():
         if text:
