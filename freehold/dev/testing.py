@@ -100,7 +100,7 @@ def lint(current: Phase) -> Result:
         Check("alert tests", [promtool, "test", "rules", *tracked("tests/alerts/*.yml")]),
     ]
     # In one process, these would leave a core idle at the end.
-    for name, *more in (("inventory",), ("unit", "consistency"), ("aws",), ("package", "vagrant", "docs")):
+    for name, *more in map(str.split, ("inventory", "snapshots", "unit consistency", "aws", "package vagrant docs")):
         if suites := [f"tests/{one}" for one in (name, *more) if tracked(f"tests/{one}/test_*.py")]:
             checks.append(pytest(f"pytest {name}", suites))
     with locked(LINTING):

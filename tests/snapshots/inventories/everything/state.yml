@@ -1,0 +1,3 @@
+---
+plugin: freehold.platform.lab_state
+lab: everything
