@@ -10,7 +10,7 @@ from typing import Any
 
 from freehold import __version__, paths
 from freehold.controller import specs
-from freehold.dev import command_docs, network_docs, variable_docs
+from freehold.dev import command_docs, needs_docs, network_docs, variable_docs
 from freehold.dev.markdown import converted, described, head, row
 
 GALAXY = paths.COLLECTION / "galaxy.yml"
@@ -60,6 +60,7 @@ def outdated() -> dict[Path, str]:
     wanted = {role.path / "README.md": readme(role) for role in specs.roles()}
     wanted |= {reference.PAGE: reference.page() for reference in (command_docs, network_docs, variable_docs)}
     wanted[command_docs.MAKE_PAGE] = command_docs.page(command_docs.MAKE_PAGE)
+    wanted |= needs_docs.files()
     wanted[GALAXY] = re.sub(r"(?m)^version: .*", f"version: {__version__}", GALAXY.read_text())
     return {path: text for path, text in wanted.items() if not path.exists() or path.read_text() != text}
 

@@ -57,7 +57,7 @@ def _variables(service: Consumer, platform: Platform, *, one_off: bool) -> dict[
     """Return the variables of each need. Their order must stay, because replicas restart when their file changes."""
     own = own_needs(service.needs)
     return {
-        kind: server.variables(as_owner=one_off or service.needs[kind].is_owner)
+        kind: server.variables(service.needs[kind], one_off=one_off)
         for kind, (server, _) in servers(service.needs, platform.external).items()
     } | {kind: own[kind].variables(service, platform, one_off=one_off) for kind in KINDS if kind in own}
 

@@ -50,8 +50,8 @@ class Server(Section, frozen=True, kw_only=True):
         """Return the hosts and the port that services connect to."""
         raise NotImplementedError
 
-    def variables(self, *, as_owner: bool) -> dict[str, str]:
-        """Return the environment variables of a service."""
+    def variables(self, need: Any, *, one_off: bool) -> dict[str, str]:  # noqa: ANN401  (each server has its own kind)
+        """Return the environment variables of a replica, or of a one-off command such as `pre_deploy`."""
         raise NotImplementedError
 
     def way(self) -> dict[str, Any]:

@@ -65,8 +65,6 @@ class Need(Section, frozen=True):
     has_host_name: ClassVar[bool] = False
     # The port that programs expect behind an alias, and the key of `topology_ports` that it leads to.
     usual_port: ClassVar[tuple[int, str] | None] = None
-    # With one of these options, it has no server of its own to configure, and can have only the options next to it.
-    only_with: ClassVar[Mapping[str, tuple[str, ...]]] = {"from": ()}
 
     @property
     def external(self) -> str:
@@ -74,21 +72,9 @@ class Need(Section, frozen=True):
         return str(getattr(self, "source", None) or "")
 
     @property
-    def is_owner(self) -> bool:
-        """Whether replicas get the login that otherwise only one-off commands get."""
-        return False
-
-    @property
     def alias_port(self) -> tuple[int, str] | None:
         """`usual_port`, if an alias can lead to this need."""
         return None if self.external else self.usual_port
-
-    def check(self, place: Place) -> Iterator[str]:
-        """Yield a message for each option that has no effect."""
-        for key, allowed in self.only_with.items():
-            if self.external if key == "from" else getattr(self, key):
-                for other in (one for one in self.given if one not in (key, *allowed)):
-                    yield f"{place.at(other)} has no effect with `{key}`: remove one of them"
 
     def egress(self) -> str:
         """Return the key of `topology_endpoints` that it opens. An external server adds its own firewall rule."""
@@ -108,6 +94,8 @@ class OwnNeed(Need, frozen=True):
     endpoint: ClassVar[str]
     # Whether it has a password that is derived from `needs_secret`.
     has_password: ClassVar[bool] = True
+    # With one of these options, it has no server of its own to configure, and can have only the options next to it.
+    only_with: ClassVar[Mapping[str, tuple[str, ...]]] = {"from": ()}
     # Options to which services that share it must not give different values.
     agreed: ClassVar[tuple[str, ...]] = ()
     # The role whose remove.yml deletes its data, and the group of hosts on which that runs.
@@ -115,6 +103,13 @@ class OwnNeed(Need, frozen=True):
 
     name: Annotated[str, forms.NAME] = ""
     """By default the name of the service. Services that give the same name share it."""
+
+    def check(self, place: Place) -> Iterator[str]:
+        """Yield a message for each option that has no effect."""
+        for key, allowed in self.only_with.items():
+            if self.external if key == "from" else getattr(self, key):
+                for other in (one for one in self.given if one not in (key, *allowed)):
+                    yield f"{place.at(other)} has no effect with `{key}`: remove one of them"
 
     def egress(self) -> str:
         """Return the key of `topology_endpoints` that it opens."""

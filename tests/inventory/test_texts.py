@@ -57,7 +57,7 @@ RAW = {
     "waf": waf_options.KEYS,
     "settings": ["LEVEL"],
     "aliases": ["postgres"],
-    **{f"needs.{kind}": section.keys(need) for kind, need in KINDS.items()},
+    "needs": [f"{kind}.{key}" for kind, need in KINDS.items() for key in section.keys(need)],
 }
 # The roles that write files from entries, by a host that has them.
 FILES: dict[str, dict[str, object]] = {

@@ -12,7 +12,6 @@ from ansible_collections.freehold.platform.plugins.filter.service_files import s
 
 from freehold import paths
 from freehold.controller import specs
-from freehold.model import section
 from freehold.model.needs import KINDS
 from freehold.model.needs.valkey import own_valkeys
 from freehold.model.passwords import needs_users
@@ -192,10 +191,3 @@ def test_only_data_that_no_service_uses_is_deleted() -> None:
     assert roles(needs=EVERYTHING) == of_needs + of_volume
     assert roles(needs={kind: {"name": "shop"} for kind in EVERYTHING}) == of_volume
     assert roles(volumes=["shop:/data"]) == of_needs
-
-
-def test_validation_accepts_every_need_and_option() -> None:
-    declared = specs.read(paths.ROLES / "topology").options["services"]["options"]["needs"]["options"]
-    assert {kind: set(one["options"]) for kind, one in declared.items()} == {
-        kind: set(section.keys(need)) for kind, need in KINDS.items()
-    }

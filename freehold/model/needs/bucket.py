@@ -49,7 +49,7 @@ class Storage(Server, frozen=True):
         url = urlsplit(self.url)
         return [str(url.hostname)], url.port or (443 if url.scheme == "https" else 80)
 
-    def variables(self, *, as_owner: bool) -> dict[str, str]:
+    def variables(self, need: Bucket, *, one_off: bool) -> dict[str, str]:
         return _variables(self.url.rstrip("/"), self.region, self.bucket, self.access_key, self.secret_key)
 
 

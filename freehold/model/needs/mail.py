@@ -26,7 +26,7 @@ class Relay(Server, frozen=True):
     def address(self) -> tuple[list[str], int]:
         return [self.host], self.port
 
-    def variables(self, *, as_owner: bool) -> dict[str, str]:
+    def variables(self, need: Mail, *, one_off: bool) -> dict[str, str]:
         scheme = "smtps" if self.port == PORT_WITH_TLS else "smtp"
         return {
             "SMTP_URL": f"{scheme}://{login(self.user, self.password)}{self.host}:{self.port}",

@@ -44,8 +44,9 @@ class Database(Server, frozen=True):
     def address(self) -> tuple[list[str], int]:
         return [self.host, self.read_host or self.host], self.port
 
-    def variables(self, *, as_owner: bool) -> dict[str, str]:
-        user = login(self.owner, self.owner_password) if as_owner and self.owner else login(self.user, self.password)
+    def variables(self, need: Postgres, *, one_off: bool) -> dict[str, str]:
+        as_owner = self.owner and (one_off or need.owner)
+        user = login(self.owner, self.owner_password) if as_owner else login(self.user, self.password)
         # With this file, libpq would verify the certificate for `require` too.
         trust = f"&sslrootcert={BUNDLE}" * self.sslmode.startswith("verify")
         end = f"{self.port}/{quote(self.database, safe='')}?sslmode={self.sslmode}{trust}"
@@ -79,10 +80,6 @@ class Postgres(OwnNeed, frozen=True):
     """Such as `[pg_trgm, vector]`: those that come with PostgreSQL, and `vector` (pgvector)."""
     source: Entry | None = msgspec.field(name="from", default=None)
     """Name of an entry of `external`. The service then uses that database."""
-
-    @property
-    def is_owner(self) -> bool:
-        return self.owner
 
     def rights(self) -> Iterator[tuple[str, str, str]]:
         for kind, name, _ in super().rights():
