@@ -1,7 +1,7 @@
 ---
 # Prints the encrypted state of a lost controller. `freehold recover` runs this on a new server, with backup_offsite
 # from the recovery sheet.
-- name: Read the controller's state from the second place
+- name: Read the controller's state from the off-site storage
   hosts: all
   become: true
   gather_facts: false

@@ -2,7 +2,7 @@
 # Configures every host of the inventory. Run it after you change the inventory or a role, after you replace a host, or
 # with --check to see what would change. A second run changes nothing. Requests are served all the time: quorum services
 # that need a restart restart one host at a time, each back in its cluster before the next.
-# `freehold recover` sets `recover`, so that empty hosts get their data from the second place of the backups.
+# `freehold recover` sets `recover`, so that empty hosts get their data from the off-site storage of the backups.
 - name: Wait for other operators
   import_playbook: turn.yml
 
@@ -108,7 +108,7 @@
   any_errors_fatal: true
   gather_facts: false
   tasks:
-    - name: Restore them from the second place
+    - name: Restore them from the off-site storage
       ansible.builtin.include_role:
         name: backup
         tasks_from: recover_database.yml
@@ -285,7 +285,7 @@
   any_errors_fatal: true
   gather_facts: false
   tasks:
-    - name: Restore it from the second place
+    - name: Restore it from the off-site storage
       ansible.builtin.include_role:
         name: backup
         tasks_from: recover_files.yml
@@ -356,7 +356,7 @@
   any_errors_fatal: true
   gather_facts: false
   pre_tasks:
-    - name: Run the optional parts that the inventory uses, or has used
+    - name: Run the optional components that the inventory uses, or has used
       ansible.builtin.include_role:
         name: "{{ __site_part }}"
       loop: [waf, edge_cache, edge_dns, edge_bgp]

@@ -113,7 +113,7 @@
   roles:
     - role: topology
   tasks:
-    - name: Wait until every cluster is whole
+    - name: Wait until every cluster is healthy
       ansible.builtin.import_tasks: tasks/whole.yml
 
     - name: Look for the virtual IP
@@ -146,7 +146,7 @@
       ansible.builtin.meta: end_host
       when: until | default(0) | float > 0 and now().timestamp() > until | float
 
-    - name: Check again that every cluster of this host is whole
+    - name: Check again that every cluster of this host is healthy
       ansible.builtin.import_tasks: tasks/whole.yml
 
     - name: Check that no service depends on this host alone

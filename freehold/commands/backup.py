@@ -55,7 +55,7 @@ def _backup(inventory: str, test: bool, sheet: bool, confirm: str) -> None:
 def _backups(inventory: str, as_json: bool) -> int:
     """Show the age and size of the backups, and the last tested restore.
 
-    It also tests whether the second place keeps what a host deletes. The exit status is 1 if a place has no backup
+    It also tests whether the off-site storage keeps what a host deletes. The exit status is 1 if a place has no backup
     or cannot be read.
     """
     from freehold.operations.backup import backups
@@ -178,13 +178,13 @@ def _restore(
             default="",
             example="2027-01-05 14:30",
             is_usual=False,
-            help="First put the second place back to this time, from its versions. By default in your zone.",
+            help="First put the off-site storage back to this time, from its versions. By default in your zone.",
         ),
         Option(["--confirm"], default="", example="production", is_usual=False, help=CONFIRM.help),
     ],
 )
 def _recover(*, sheet: Path, hosts: str, user: str, vip: str, as_of: str, confirm: str) -> None:
-    """Rebuild a lost platform on empty servers, from its recovery sheet and the second place.
+    """Rebuild a lost platform on empty servers, from its recovery sheet and the off-site storage.
 
     After an interruption, run it again: it continues where it stopped.
     """

@@ -68,7 +68,7 @@ ACTIONS = {
             default="",
             example="CODE",
             is_usual=False,
-            help="Code of the new recovery sheet, which `rotate` writes first if the backups have a second place.",
+            help="Code of the new recovery sheet, which `rotate` writes first if the backups have off-site storage.",
         ),
         maintenance_commands.DOWNTIME,
         INVENTORY,

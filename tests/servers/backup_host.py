@@ -20,7 +20,7 @@ from tests.support import plugins
 ROLE, CONFIG = ROOT / "roles/backup", "/etc/freehold/backup"
 PROGRAMS, DATA = "/usr/lib/postgresql/17/bin", "/var/lib/postgresql/17/main"
 PACKAGES = ("ca-certificates", "curl", "etcd-client", "pgbackrest", "postgresql-17", "rclone", "socat", "zstd")
-# The buckets of the platform are on the same server as the second place.
+# The buckets of the platform are on the same server as the off-site storage.
 OWN_BUCKETS = ("backups", "pictures")
 
 
@@ -48,7 +48,7 @@ class Host:
         return self.run(f"cd /; runuser -u postgres -- psql -XAtq -v ON_ERROR_STOP=1 --port={port}", statement)
 
     def start_database(self) -> None:
-        """Start PostgreSQL, which archives to the second place. Create its data folder if there is none."""
+        """Start PostgreSQL, which archives to the off-site storage. Create its data folder if there is none."""
         archive = f"pgbackrest --config={CONFIG}/offsite.conf --stanza=main archive-push %p"
         self.run(f"""
             cd /; install -d -o postgres {Path(DATA).parent}

@@ -1,4 +1,4 @@
-"""The servers are lost and the backups are ruined. The versions at the second place bring the platform back."""
+"""The servers are lost and the backups are ruined. The versions at the off-site storage bring the platform back."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def test_a_platform_comes_back_as_it_was_before_its_backups_were_ruined(provider
             s3.put_object(Bucket=buckets.PUBLIC, Key="kept/object", Body=b"early")
             in_service(lab, servers[0], KEEP)
             before = stored(lab, servers[0])
-            assert "The second place keeps what a host deletes" in old.run("make backup")
+            assert "The off-site storage keeps what a host deletes" in old.run("make backup")
             assert json.loads(old.run("make -s backups JSON=1"))["protection"]["state"] == "protected"
             moment = datetime.now(UTC).isoformat(" ")
             time.sleep(2)

@@ -218,7 +218,7 @@ def test_an_s3_address_as_the_second_place_gets_everything_and_may_fail(site: Si
         assert (results["database buckets"], results["platform buckets"]) == ("", "")
         assert results["database offsite"]
         site.ask(server, "sudo systemctl start swift-gateway")
-        watch.wait_for(lambda: [] if archived(site, 2) >= segment else ["the second place lacks the WAL"])
+        watch.wait_for(lambda: [] if archived(site, 2) >= segment else ["the off-site storage lacks the WAL"])
     finally:
         site.ask(server, "sudo systemctl start swift-gateway")
         watch.configure("backup", "data")

@@ -54,7 +54,7 @@ def test_status_names_every_host_and_who_leads_and_what_is_left_out(site: Site) 
     assert [host for host in site.addresses if host not in shown] == []
     for part in ("PostgreSQL", "Valkey", "RabbitMQ", "alert receivers", "packages to update", site.vip):
         assert part in shown
-    assert re.search(r"\nbackups +not complete: they have no second place", shown), shown
+    assert re.search(r"\nbackups +not complete: they have no off-site storage", shown), shown
     assert REPLICAS.search(shown), shown
     hosts = len(site.groups["app"])
     assert re.search(rf"\nhosts by load +app {hosts} of {hosts} \({hosts} to {hosts + 2}\)\n", shown), shown

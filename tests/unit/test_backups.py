@@ -77,7 +77,7 @@ def test_backups_are_complete_only_with_a_confirmed_sheet_of_their_place(tmp_pat
     sheet.confirm(tmp_path, file.read_text().split()[-1].upper())
     assert (recovery_sheet.gap(variables), file.exists()) == ("", False)
     assert recovery_sheet.gap(variables | {"backup_offsite": PLACE | {"url": "new"}}) == recovery_sheet.UNCONFIRMED
-    assert recovery_sheet.gap(variables | {"backup_offsite": {}}) == recovery_sheet.NO_SECOND_PLACE
+    assert recovery_sheet.gap(variables | {"backup_offsite": {}}) == recovery_sheet.NO_OFFSITE
     assert recovery_sheet.gap(variables | {"topology_backup_hosts": []}) == recovery_sheet.OFF
 
 

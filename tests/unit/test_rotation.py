@@ -149,7 +149,7 @@ def test_the_passphrase_changes_only_after_the_user_has_its_sheet(
         rotation.rotate(NAME, Sheet(NAME, before[rotation.PASSPHRASE], place).code)
     assert Vault(NAME).values == before
     rotation.rotate(NAME, copied.code)
-    assert saved == ["accept"], "new keys must reach the second place before they encrypt data"
+    assert saved == ["accept"], "new keys must reach the off-site storage before they encrypt data"
     assert Vault(NAME).values[rotation.PASSPHRASE] == copied.passphrase != before[rotation.PASSPHRASE]
     assert not recovery_sheet.gap(next(iter(playbooks.variables(NAME, "all[0]", *recovery_sheet.VARIABLES).values())))
     assert not file.exists()

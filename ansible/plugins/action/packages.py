@@ -21,7 +21,7 @@ description:
     lists looks up to date, and after a mirror has replaced a version that is in yesterday's lists.
   - It waits for apt's lock. Upgrades at the first boot of a cloud image hold that lock for minutes.
   - Installed packages stay at their version.
-  - Debian's own upgrades (unattended-upgrades) would restart a part of the platform on several hosts at once. So every
+  - Debian's own upgrades (unattended-upgrades) would restart a component on several hosts at once. So every
     package is excluded from them, except those that only Debian itself runs.
 options:
   names:

@@ -391,7 +391,7 @@ class Member:
 
     def whole(self) -> None:
         """Wait until any one member can fail."""
-        self._wait("the cluster is not whole", self._is_whole)
+        self._wait("the cluster is not healthy", self._is_whole)
         self.is_primary = self._rest.status(self._name).get("role") == "primary"
 
     def drained(self) -> None:

@@ -1,4 +1,4 @@
-"""Whether the second place keeps the backups that an intruder on a host deletes."""
+"""Whether the off-site storage keeps the backups that an intruder on a host deletes."""
 
 from __future__ import annotations
 
@@ -15,20 +15,20 @@ class State(StrEnum):
 
 
 _SENTENCES = {
-    State.PROTECTED: "The second place keeps what a host deletes",
+    State.PROTECTED: "The off-site storage keeps what a host deletes",
     State.UNPROTECTED: "An intruder on a host can destroy all backups",
-    State.UNKNOWN: "It is unknown whether the second place keeps what a host deletes",
+    State.UNKNOWN: "It is unknown whether the off-site storage keeps what a host deletes",
 }
 
 
 @dataclass(frozen=True)
 class Protection:
-    """The state of the second place, and the reason for it."""
+    """The state of the off-site storage, and the reason for it."""
 
     state: State
     reason: str
 
     def __str__(self) -> str:
         """Return a line for the user."""
-        advice = "" if self.state is State.PROTECTED else " See docs/how-to/backups.md#protect-the-second-place."
+        advice = "" if self.state is State.PROTECTED else " See docs/how-to/backups.md#protect-the-off-site-storage."
         return f"{_SENTENCES[self.state]}: {self.reason.rstrip('.')}.{advice}"

@@ -55,9 +55,9 @@ class Backups:
         return answers, errors
 
     def protection(self) -> Protection:
-        """Return whether the second place keeps what a host deletes. The first host that answers tests it."""
+        """Return whether the off-site storage keeps what a host deletes. The first host that answers tests it."""
         if not self.variables["backup_offsite"]:
-            return Protection(State.UNPROTECTED, "there is no second place")
+            return Protection(State.UNPROTECTED, "there is no off-site storage")
         for host in self.hosts:
             if found := self.ask([host], "protection")[0].get(host):
                 return Protection(State(found["state"]), found["reason"])
@@ -69,7 +69,7 @@ def make(inventory: str, *, test: bool) -> None:
     backups = Backups(inventory)
     up.play(inventory, "backup")
     with phase("upload"):
-        # First, because their buckets go to the second place.
+        # First, because their buckets go to the off-site storage.
         volumes = service_volumes.back_up(inventory)
         answers, errors = backups.ask(backups.with_registries, "back-up")
     errors += _report(volumes)
@@ -116,7 +116,7 @@ def _test(backups: Backups) -> list[str]:
 def write_sheet(backups: Backups) -> None:
     """Write the recovery sheet, and explain how to confirm it."""
     if not backups.variables["backup_offsite"]:
-        raise UserError("There is no recovery sheet without a second place. See docs/how-to/backups.md.")
+        raise UserError("There is no recovery sheet without off-site storage. See docs/how-to/backups.md.")
     file = Sheet.of(backups.inventory, backups.variables).write(backups.state)
     print(f"Copy {paths.short(file)} to a safe place outside of this machine and the servers.")
     print(f"Then run, with the code in its last line: {hint('backup', confirm='CODE', inventory=backups.inventory)}")

@@ -1,4 +1,4 @@
-"""`recover`: rebuild a platform on empty servers, from the recovery sheet and the second place."""
+"""`recover`: rebuild a platform on empty servers, from the recovery sheet and the off-site storage."""
 
 from __future__ import annotations
 
@@ -27,13 +27,13 @@ from freehold.operations.platform import up
 OVERRIDES = "zz-recovered.yml"
 HEAD = "---\n# Written by `freehold recover` for the new servers. These values override those in other files.\n"
 PASSWORD_FILE = "ANSIBLE_VAULT_PASSWORD_FILE"  # noqa: S105  (the name of a variable)
-WARNING = "The old servers must be off for good: the new ones will write their backups to the same second place."
+WARNING = "The old servers must be off for good: the new ones will write their backups to the same off-site storage."
 
 
 def recover(file: Path, hosts: list[str], user: str, vip: str, confirm: str, *, as_of: int = 0) -> None:
     """Restore the inventory and its state, point it to the new servers, and install the platform with the old data.
 
-    With `as_of`, in seconds since 1970, the data is what the second place had at that time.
+    With `as_of`, in seconds since 1970, the data is what the off-site storage had at that time.
     """
     sheet = Sheet.read(file)
     inventory, vip = sheet.inventory, vip and questions.virtual_ip(vip)
@@ -87,7 +87,7 @@ def _check_inventory(sheet: Sheet) -> None:
 
 
 def _check_key(sheet: Sheet) -> None:
-    """Stop unless the inventory has the sheet's second place. After a break-in, its own key has been revoked."""
+    """Stop unless the inventory has the sheet's off-site storage. After a break-in, its own key has been revoked."""
     found = next(iter(playbooks.variables(sheet.inventory, "all[0]", "backup_offsite", "backup_passphrase").values()))
     if names := sheet.differences(Sheet.of(sheet.inventory, found)):
         raise UserError(
@@ -104,7 +104,7 @@ def _fetch(sheet: Sheet, host: str, user: str, as_of: int) -> str:
         file.write_text(secrets.as_yaml({"backup_offsite": sheet.place}), encoding="utf-8")
         answer = playbooks.answer_of_server(host, user, "fetch_state", "-e", f"@{file}", "-e", f"recover_as_of={as_of}")
     if answer.get("failed") or answer.get("unreachable"):
-        raise UserError(f"{host} cannot read the second place: {answer.get('stderr') or answer.get('msg')}")
+        raise UserError(f"{host} cannot read the off-site storage: {answer.get('stderr') or answer.get('msg')}")
     return str(answer["msg"])
 
 

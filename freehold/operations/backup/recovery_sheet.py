@@ -1,4 +1,4 @@
-"""The recovery sheet: all that a user needs to reach and read the backups at the second place."""
+"""The recovery sheet: all that a user needs to reach and read the backups at the off-site storage."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ HEAD = """\
 #   freehold recover THIS_FILE --hosts ADDRESS,ADDRESS,ADDRESS
 """
 OFF = "none: backup_passphrase or swift_secret is not set, see docs/how-to/backups.md"
-NO_SECOND_PLACE = "not complete: they have no second place, see docs/how-to/backups.md"
+NO_OFFSITE = "not complete: they have no off-site storage, see docs/how-to/backups.md"
 UNCONFIRMED = "not complete: the recovery sheet is not confirmed, see docs/how-to/backups.md"
 
 
@@ -60,7 +60,7 @@ class Sheet:
 
     @property
     def has_sftp(self) -> bool:
-        """Return whether the second place is reached with SFTP, which has no versions."""
+        """Return whether the off-site storage is reached with SFTP, which has no versions."""
         return self.place.get("url", "").strip().lower().startswith("sftp:")
 
     def differences(self, other: Sheet) -> list[str]:
@@ -91,6 +91,6 @@ def gap(variables: Mapping[str, Any]) -> str:
     if not variables.get("topology_backup_hosts"):
         return OFF
     if not variables["backup_offsite"]:
-        return NO_SECOND_PLACE
+        return NO_OFFSITE
     file = Path(variables["topology_state_dir"], CONFIRMED)
     return "" if file.exists() and file.read_text(encoding="ascii") == Sheet.of("", variables).code else UNCONFIRMED

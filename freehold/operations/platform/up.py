@@ -295,7 +295,7 @@ def _deploy_changed(inventory: str, deploys: list[changed_images.Deploy]) -> Non
 def up(inventory: str, *, recover: bool = False, as_of: int = 0) -> None:
     """Build or finish what the inventory describes, prove it, and say how to use it.
 
-    With `recover`, empty hosts get their data from the second place of the backups, `as_of` a time if it is not 0.
+    With `recover`, empty hosts get their data from the off-site storage of the backups, `as_of` a time if it is not 0.
     """
     started = float(os.environ.get("FREEHOLD_STARTED") or time.time())
     run = Run(inventory, started, recovers=recover, as_of=as_of)

@@ -10,9 +10,9 @@ from freehold.operations.deploys import changed_images
 from freehold.operations.platform import up
 
 STEPS = {
-    "trust": "all parts trust both authorities",
-    "sign": "all parts get certificates of the new authority",
-    "forget": "all parts trust only the new authority",
+    "trust": "all components trust both authorities",
+    "sign": "all components get certificates of the new authority",
+    "forget": "all components trust only the new authority",
 }
 
 

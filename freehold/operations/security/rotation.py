@@ -162,7 +162,7 @@ def _logs_in_as_spare(inventory: str, services: list[dict[str, Any]], name: str,
 
 
 def _next_sheet(inventory: str, folder: Path, passphrase: str, code: str) -> Sheet | None:
-    """Return the recovery sheet for a new passphrase once the user has it; None without a second place."""
+    """Return the recovery sheet for a new passphrase once the user has it; None without off-site storage."""
     variables = next(iter(playbooks.variables(inventory, "all[0]", *recovery_sheet.VARIABLES).values()))
     if not variables["backup_offsite"]:
         return None
@@ -204,7 +204,7 @@ def _begin(inventory: str, state: Path, code: str) -> None:
 
 
 def _save_keys(inventory: str) -> None:
-    """Take the vault to the second place. Data that the new keys encrypt is there within a minute."""
+    """Take the vault to the off-site storage. Data that the new keys encrypt is there within a minute."""
     if next(iter(playbooks.variables(inventory, "postgres[0]", "backup_offsite").values()))["backup_offsite"]:
         backups.make(inventory, test=False)
 

@@ -3,7 +3,7 @@
 - name: Install the packages
   ansible.builtin.import_tasks: install.yml
 
-- name: Read the controller's state from the second place
+- name: Read the controller's state from the off-site storage
   block:
     - name: Configure rclone
       freehold.platform.config_files:
@@ -19,7 +19,7 @@
           set -e -o pipefail
           newest=$(rclone lsf --files-only offsite-plain:controller | sort | tail -n 1)
           # With a time, rclone 1.60 finds a file only by listing its folder.
-          rclone cat --files-from-raw=- offsite-plain:controller <<<"${newest:?the second place has no backup}"
+          rclone cat --files-from-raw=- offsite-plain:controller <<<"${newest:?the off-site storage has no backup}"
         executable: /bin/bash
       environment:
         RCLONE_CONFIG: "{{ __backup_dir }}/rclone.conf"
@@ -31,7 +31,7 @@
       register: __backup_fetched
       changed_when: false
   always:
-    - name: Remove the keys of the second place
+    - name: Remove the keys of the off-site storage
       ansible.builtin.file:
         path: "{{ __backup_dir }}"
         state: absent

@@ -1,7 +1,7 @@
 ---
 argument_specs:
   main:
-    short_description: Prometheus server that monitors every part of the platform, with its alert rules
+    short_description: Prometheus server that monitors every component of the platform, with its alert rules
     description:
       - Takes its targets from the inventory's groups and from the variable `services`. Each host of the group
         prometheus scrapes all targets and sends its alerts to every Alertmanager, so any one of these hosts is enough.

@@ -7,7 +7,7 @@
   roles:
     - role: pki
   tasks:
-    - name: Create the user of the second place
+    - name: Create the user of the off-site storage
       ansible.builtin.user:
         name: keeper
         password: "*"

@@ -19,7 +19,7 @@
       changed_when: true
       failed_when: "made.stdout | from_json != {'images offsite': ''}"
 
-    - name: Check that the second place has it, encrypted
+    - name: Check that the off-site storage has it, encrypted
       ansible.builtin.command: "grep -rc --include=test-layer* 'of a layer' {{ backup_test_folder }}"
       register: stored
       changed_when: false
