@@ -22,10 +22,11 @@ from freehold.commands import edge as edge_commands
 from freehold.commands import maintenance as maintenance_commands
 from freehold.commands import secrets as secrets_command
 from freehold.commands import service as service_commands
-from freehold.commands.command import Command, Commands, hint
+from freehold.commands.command import Command, Commands
 from freehold.commands.lab import lab
 from freehold.commands.options import ADDRESSES, ANY_INVENTORY, HOST_NAME, INVENTORY, JSON, MAX_LOG_LINES, SINCE, USER
-from freehold.commands.parameters import MAKE, Argument, CommandLine, Number, OneOf, Option, SomeOf, Text
+from freehold.commands.parameters import Argument, CommandLine, Number, OneOf, Option, SomeOf, Text
+from freehold.controller.hints import MAKE, hint
 from freehold.controller.progress import ENDED_STATUS, end_commands, notes
 from freehold.errors import MISUSED, UserError
 

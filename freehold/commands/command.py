@@ -9,7 +9,8 @@ import rich_click as click
 from rich_click import RichCommand, RichGroup
 
 from freehold import paths
-from freehold.commands.parameters import MAKE, Argument, Described, OneOf, Option, SomeOf
+from freehold.commands.parameters import Argument, Described, OneOf, Option, SomeOf
+from freehold.controller.hints import MAKE
 from freehold.controller.progress import notes
 from freehold.errors import WrongValueError
 
@@ -99,14 +100,3 @@ class Commands(RichGroup):
     def list_commands(self, ctx: click.Context) -> list[str]:
         """Return the names of the commands."""
         return list(self.commands)
-
-
-def hint(name: str, /, **values: str) -> str:
-    """Return a command to type next, the way the user typed the current one: `make logs SERVICE=keycloak`."""
-    from freehold.cli import freehold
-
-    context = click.get_current_context(silent=True)
-    program = MAKE if context is None else str(context.find_root().info_name)
-    command = freehold.commands[name]
-    assert isinstance(command, Command)
-    return command.typed(program, values)

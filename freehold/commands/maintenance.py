@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import rich_click as click
 
-from freehold.commands.command import Command, hint
+from freehold.commands.command import Command
 from freehold.commands.options import INVENTORY
 from freehold.commands.parameters import Argument, Number, Option
+from freehold.controller.hints import hint
 
 PANEL = "Maintain"
 DOWNTIME = Option(

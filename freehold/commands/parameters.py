@@ -15,14 +15,12 @@ import rich_click as click
 from click.shell_completion import CompletionItem
 from rich_click.rich_parameter import RichArgument, RichOption, RichParameter
 
+from freehold.controller.hints import MAKE
 from freehold.errors import UserError
-
-# The name of this program when the Makefile runs it. Only then do variables of the environment set parameters.
-MAKE = "make"
 
 
 def is_make(context: click.Context | None) -> bool:
-    """Return whether the user called make."""
+    """Return whether the user called make. Only then do variables of the environment set parameters."""
     return context is not None and context.find_root().info_name == MAKE
 
 

@@ -9,13 +9,13 @@ from pathlib import Path
 import rich_click as click
 
 from freehold import paths
-from freehold.commands.command import hint
 from freehold.compose import document, images, record, report, volumes
 from freehold.compose.inventory import Inventory
 from freehold.compose.plan import Plan, make
 from freehold.compose.service import Source
 from freehold.compose.stores import TITLES
 from freehold.controller import prerequisites
+from freehold.controller.hints import hint
 from freehold.controller.progress import phase
 from freehold.errors import UserError
 from freehold.locks import locked

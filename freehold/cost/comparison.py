@@ -13,8 +13,8 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from freehold import paths
-from freehold.commands.command import hint
 from freehold.controller import playbooks
+from freehold.controller.hints import hint
 from freehold.controller.playbooks import InventoryError
 from freehold.controller.progress import console
 from freehold.cost.prices import DEFAULT_REGION, FILE, MILLION, Item, Prices, declared, region_of

@@ -16,7 +16,8 @@ from freehold.commands import maintenance as maintenance_commands
 from freehold.commands.command import Command
 from freehold.commands.lab import lab
 from freehold.commands.options import INVENTORY
-from freehold.commands.parameters import MAKE, Described
+from freehold.commands.parameters import Described
+from freehold.controller.hints import MAKE
 from freehold.dev import testing
 from freehold.dev.markdown import code, fill, head, row
 

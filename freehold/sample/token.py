@@ -8,8 +8,8 @@ import urllib.error
 import urllib.parse
 from pathlib import Path
 
-from freehold.commands.command import hint
 from freehold.controller import playbooks, site_proxy
+from freehold.controller.hints import hint
 from freehold.errors import UserError
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import json
 import os
 import re
@@ -15,9 +16,9 @@ import pytest
 import rich_click as click
 
 from freehold import cli
-from freehold.commands.command import Command, hint
+from freehold.commands.command import Command
 from freehold.commands.lab import lab
-from freehold.commands.parameters import MAKE
+from freehold.controller.hints import MAKE, hint
 from freehold.controller.progress import CommandError, Phase
 from freehold.dev.testing import ROOT
 from freehold.errors import FAILED, WrongValueError
@@ -159,7 +160,31 @@ def test_hints_are_typed_like_the_current_command() -> None:
 def test_a_hint_with_a_flag(program: str, flag: str) -> None:
     """Only make gives a flag a value."""
     with click.Context(cli.freehold, info_name=program):
-        assert hint("deploy", canary="1") == f"{program} deploy {flag}"
+        assert hint("deploy", canary=True) == f"{program} deploy {flag}"
+
+
+def hints() -> list[tuple[str, dict[str, Any]]]:
+    """Return the command and the values of each hint in the source, with a placeholder for each text."""
+    nodes = [node for file in ROOT.glob("freehold/**/*.py") for node in ast.walk(ast.parse(file.read_text()))]
+    calls = [node for node in nodes if isinstance(node, ast.Call) and ast.unparse(node.func) == "hint"]
+    return [
+        (name.value, {str(one.arg): ast.unparse(one.value) == "True" or f"a {one.arg}" for one in call.keywords})
+        for call in calls
+        for name in ast.walk(call.args[0])
+        if isinstance(name, ast.Constant) and isinstance(name.value, str)
+    ]
+
+
+@pytest.mark.parametrize("program", [MAKE, "freehold"])
+def test_each_hint_matches_its_command(program: str) -> None:
+    """Operations cannot import the commands, so they write hints by a rule."""
+    assert len(hints()) > 20
+    for name, values in hints():
+        command = next(one for one in COMMANDS if one.name == name)
+        names = {str(one.envvar).lower(): str(one.name) for one in command.described}
+        given = {names[key]: "1" if value is True else value for key, value in values.items()}
+        with click.Context(cli.freehold, info_name=program):
+            assert hint(name, **values) == command.typed(program, given)
 
 
 def test_a_shell_completes_names(tmp_path: Path) -> None:

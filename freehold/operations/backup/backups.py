@@ -17,8 +17,8 @@ from rich.filesize import decimal
 from rich.table import Table
 
 from freehold import paths
-from freehold.commands.command import hint
 from freehold.controller import playbooks
+from freehold.controller.hints import hint
 from freehold.controller.progress import console, notes, phase
 from freehold.errors import FAILED, UserError
 from freehold.operations.backup import recovery_sheet, service_volumes

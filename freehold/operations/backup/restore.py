@@ -11,7 +11,7 @@ from pathlib import Path
 
 import rich_click as click
 
-from freehold.commands.command import hint
+from freehold.controller.hints import hint
 from freehold.controller.progress import notes, phase
 from freehold.errors import UserError, WrongValueError
 from freehold.operations.backup import service_volumes

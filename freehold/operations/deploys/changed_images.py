@@ -6,8 +6,8 @@ from dataclasses import dataclass
 
 from ansible.module_utils.parsing.convert_bool import boolean
 
-from freehold.commands.command import hint
 from freehold.controller import playbooks
+from freehold.controller.hints import hint
 from freehold.controller.progress import notes
 from freehold.errors import UserError
 from freehold.operations.deploys import history

@@ -5,8 +5,8 @@ from __future__ import annotations
 import json
 from dataclasses import asdict, dataclass
 
-from freehold.commands.command import hint
 from freehold.controller import playbooks
+from freehold.controller.hints import hint
 from freehold.controller.progress import console, notes
 from freehold.errors import NoAnswerError, UserError, WrongValueError
 

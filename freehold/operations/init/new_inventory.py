@@ -15,8 +15,8 @@ from typing import Any
 import yaml
 
 from freehold import paths
-from freehold.commands.command import hint
 from freehold.controller import playbooks, secrets
+from freehold.controller.hints import hint
 from freehold.controller.progress import notes
 from freehold.controller.servers import Network, check_free_address, choose, controller_networks, is_private, survey
 from freehold.errors import UserError, WrongValueError

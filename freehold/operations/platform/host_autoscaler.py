@@ -21,9 +21,9 @@ from typing import Any
 import boto3
 from botocore.exceptions import BotoCoreError, ClientError
 
-from freehold.commands.command import hint
 from freehold.controller import playbooks
 from freehold.controller.fleet import ARRIVING, LEAVING, LOST, PRESENT, Fleet, FleetHost
+from freehold.controller.hints import hint
 from freehold.controller.progress import CommandError, console, phase
 from freehold.lab.ssh import control_path
 

@@ -19,8 +19,8 @@ from pathlib import Path
 from typing import Any
 
 from freehold import paths
-from freehold.commands.command import hint
 from freehold.controller import playbooks, prerequisites, secrets
+from freehold.controller.hints import hint
 from freehold.controller.progress import CommandError, Phase, ahead, console, phase
 from freehold.controller.site_proxy import avoids_proxy, private_address
 from freehold.errors import UserError

@@ -7,8 +7,8 @@ import time
 from dataclasses import dataclass
 from typing import Any
 
-from freehold.commands.command import hint
 from freehold.controller import playbooks
+from freehold.controller.hints import hint
 from freehold.controller.progress import console, phase
 from freehold.errors import NoAnswerError, UserError
 from freehold.operations.platform import up

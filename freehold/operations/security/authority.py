@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from freehold import paths
-from freehold.commands.command import hint
+from freehold.controller.hints import hint
 from freehold.controller.progress import console
 from freehold.errors import UserError
 from freehold.operations.deploys import changed_images

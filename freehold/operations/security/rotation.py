@@ -12,8 +12,8 @@ from pathlib import Path
 from typing import Any
 
 from freehold import paths
-from freehold.commands.command import hint
 from freehold.controller import playbooks, secrets
+from freehold.controller.hints import hint
 from freehold.controller.progress import console
 from freehold.controller.vault import Vault
 from freehold.errors import UserError

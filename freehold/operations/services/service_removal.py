@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from freehold.commands.command import hint
 from freehold.controller import playbooks
+from freehold.controller.hints import hint
 from freehold.errors import UserError
 from freehold.operations.backup import restore
 from freehold.operations.platform import up
@@ -22,7 +22,7 @@ def remove(inventory: str, service: str, *, delete_data: bool, confirm: str) -> 
             raise UserError(f"First remove {service} from `services` in inventories/{inventory}.")
         up.converge(inventory)
         print(f"{service} does not run. Its data stays. To delete it:")
-        print(f"    {hint('remove', service=service, delete_data='1', inventory=inventory)}")
+        print(f"    {hint('remove', service=service, delete_data=True, inventory=inventory)}")
         return
     users = {kind: names[service] for kind, names in found["topology_needs"]["used_by"].items() if service in names}
     kept = "".join(f"\nIts {kind} stays, for {', '.join(names)}." for kind, names in users.items())

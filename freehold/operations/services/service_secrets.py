@@ -12,8 +12,8 @@ from datetime import UTC, datetime
 from typing import Any
 
 from freehold import paths
-from freehold.commands.command import hint
 from freehold.controller import audit, playbooks, secrets
+from freehold.controller.hints import hint
 from freehold.controller.vault import Vault
 from freehold.errors import UserError, WrongValueError
 from freehold.locks import locked
@@ -113,7 +113,7 @@ class Named:
         """Give it a random value."""
         self._check_place()
         if (known := current(_stored(self.inventory), self.service).get(self.name)) and known.state == GIVEN:
-            again = hint("secrets", action="set", service=self.service, name=self.name, inventory=self.inventory)
+            again = hint("secrets", action="set", service=self.service, secret=self.name, inventory=self.inventory)
             raise UserError(f"{self.name} was set by hand, so a random value may not work. Set the next one: {again}")
         self._apply(secrets.random_text(), GENERATED)
 

@@ -1,0 +1,33 @@
+"""Commands that a message suggests, written the way the user typed the current one: with make or without."""
+
+from __future__ import annotations
+
+import shlex
+
+import click
+
+# The name of this program when the Makefile runs it.
+MAKE = "make"
+# These have no `--name` on the command line. tests/unit/test_cli.py compares each hint with its command.
+ARGUMENTS = frozenset({"action", "host", "image", "secret", "service"})
+
+
+def hint(command: str, /, **values: str | bool) -> str:
+    """Return a command to type next, such as `make logs SERVICE=keycloak`. The value of a flag is True.
+
+    Empty values and the default inventory are left out.
+    """
+    context = click.get_current_context(silent=True)
+    program = MAKE if context is None else str(context.find_root().info_name)
+    words = [program, command]
+    for name, value in values.items():
+        if not value or (name, value) == ("inventory", "lab"):
+            continue
+        option = f"--{name.replace('_', '-')}"
+        if program == MAKE:
+            words.append(f"{name.upper()}={'1' if value is True else shlex.quote(value)}")
+        elif value is True:
+            words.append(option)
+        else:
+            words.append(value if name in ARGUMENTS else f"{option} {shlex.quote(value)}")
+    return " ".join(words)
