@@ -178,17 +178,17 @@ freehold.add_command(secrets_command.COMMAND)
 @freehold.command("validate", panel=START, params=[INVENTORY])
 def _validate(inventory: str) -> None:
     """Check an inventory without connecting to a host."""
-    from freehold.operations.platform import up
+    from freehold.operations.platform import converge
 
-    up.validate(inventory)
+    converge.validate(inventory)
 
 
 @freehold.command("preflight", panel=START, params=[INVENTORY])
 def _preflight(inventory: str) -> None:
     """Check whether the hosts fit the inventory, without changing them."""
-    from freehold.operations.platform import up
+    from freehold.controller import playbooks
 
-    up.play(inventory, "preflight")
+    playbooks.play(inventory, "preflight")
 
 
 @freehold.command("converge", panel=START, params=[INVENTORY])
@@ -197,9 +197,9 @@ def _converge(inventory: str) -> None:
 
     Runs the playbooks validate.yml and site.yml, and deploy.yml for each service whose tag you have changed.
     """
-    from freehold.operations.platform import up
+    from freehold.operations.platform import converge
 
-    up.converge(inventory)
+    converge.converge(inventory)
 
 
 @freehold.command("down", panel=START, params=[INVENTORY])
@@ -321,9 +321,10 @@ for _added in (*service_commands.COMMANDS, *access_commands.COMMANDS, *edge_comm
 @freehold.command("autoscale", panel=OPERATE, params=[INVENTORY])
 def _autoscale(inventory: str) -> None:
     """Add and remove app hosts and read replicas with the load, until you press Ctrl-C."""
-    from freehold.operations.platform import host_autoscaler, up
+    from freehold.controller import playbooks
+    from freehold.operations.platform import host_autoscaler
 
-    host_autoscaler.follow(inventory, up.Run(inventory, 0.0).state)
+    host_autoscaler.follow(inventory, playbooks.state_folder(inventory))
 
 
 @freehold.command(

@@ -5,7 +5,7 @@ from __future__ import annotations
 import rich_click as click
 
 from freehold.commands.command import Command
-from freehold.commands.options import INVENTORY, JSON, SINCE
+from freehold.commands.options import INVENTORY, JSON, MAX_LOG_LINES, SINCE
 from freehold.commands.parameters import Argument, OneOf, Option, Text
 
 PANEL = "Operate"
@@ -44,7 +44,7 @@ def _waf(inventory: str, action: str, since: str, as_json: bool) -> None:
     """Show what the web application firewall blocked, or would have blocked."""
     from freehold.operations.edge import waf_report
 
-    waf_report.show(inventory, since, as_json=as_json)
+    waf_report.show(inventory, since, MAX_LOG_LINES, as_json=as_json)
 
 
 @click.command("bans", cls=Command, panel=PANEL, params=[_LIFT, JSON, INVENTORY])

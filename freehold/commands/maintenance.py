@@ -61,18 +61,18 @@ def _update(
 )
 def _drain(inventory: str, host: str, downtime: bool) -> None:
     """Give a host's work to the others and stop its services, so that you can repair or replace it."""
-    from freehold.operations.platform import up
+    from freehold.controller import playbooks
 
-    up.play(inventory, "update", variables={"drain": host, "downtime": downtime})
+    playbooks.play(inventory, "update", variables={"drain": host, "downtime": downtime})
     print(f"{host} has no work. To bring it back, run: {hint('resume', inventory=inventory)}")
 
 
 @click.command("resume", cls=Command, panel=PANEL, params=[INVENTORY])
 def _resume(inventory: str) -> None:
     """Bring a drained host back, and wait until it is in all its clusters."""
-    from freehold.operations.platform import up
+    from freehold.controller import playbooks
 
-    up.play(inventory, "update", variables={"drain": ""})
+    playbooks.play(inventory, "update", variables={"drain": ""})
 
 
 @click.command(
@@ -117,9 +117,9 @@ def _upgrade_postgres(inventory: str, check: bool, abandon: str) -> None:
 
     PostgreSQL stops meanwhile. After an interruption, run it again.
     """
-    from freehold.operations.platform import up
+    from freehold.controller import playbooks
 
-    up.play(inventory, "upgrade_postgres", variables={"trial": check, "abandon": abandon.strip()})
+    playbooks.play(inventory, "upgrade_postgres", variables={"trial": check, "abandon": abandon.strip()})
     print("No check has failed." if check else "The databases have the version in topology_postgres_version.")
 
 

@@ -145,7 +145,7 @@ def _deploy(
 ) -> int:
     """Deploy an image of a service, or a Compose file, one host after the other."""
     from freehold.compose import deploy
-    from freehold.operations.platform import up
+    from freehold.controller import playbooks
 
     if not (service or image or archive or canary):
         return deploy.run(inventory, compose, check=check, yes=yes)
@@ -157,7 +157,7 @@ def _deploy(
     if check or context.get_parameter_source("compose") == ParameterSource.COMMANDLINE:
         raise WrongValueError("check" if check else "compose", "works only without a service and an image")
     named = {"archive": archive} if archive else {}
-    up.play(inventory, "deploy", variables={"service": service, "image": image, "canary": canary, **named})
+    playbooks.play(inventory, "deploy", variables={"service": service, "image": image, "canary": canary, **named})
     return 0
 
 

@@ -14,12 +14,12 @@ from freehold.compose.inventory import Inventory
 from freehold.compose.plan import Plan, make
 from freehold.compose.service import Source
 from freehold.compose.stores import TITLES
-from freehold.controller import prerequisites
+from freehold.controller import playbooks, prerequisites
 from freehold.controller.hints import hint
 from freehold.controller.progress import phase
 from freehold.errors import UserError
 from freehold.locks import locked
-from freehold.operations.platform import up
+from freehold.operations.platform import converge
 from freehold.operations.services import service_secrets
 from freehold.service_data import secret_versions
 
@@ -39,12 +39,12 @@ def run(inventory: str, place: Path, *, check: bool, yes: bool) -> int:
         return 0
     if not yes:
         _ask(plan)
-    work = up.Run(inventory, 0.0)
-    folder = work.state / "compose" / plan.project
+    state = playbooks.state_folder(inventory)
+    folder = state / "compose" / plan.project
     with locked(folder.parent / ".lock"):
-        archives = _add_images(plan, work, folder)
+        archives = _add_images(plan, state, folder)
         _record(inventory, plan, file)
-        up.converge(inventory)
+        converge.converge(inventory)
         for old in set(folder.glob("*.tar")) - archives:
             old.unlink()
     print(f"Deployed {plan.project}. Commit {paths.short(file)}. Next: {hint('status', inventory=inventory)}")
@@ -69,24 +69,26 @@ def _record(inventory: str, plan: Plan, file: Path) -> None:
     names = {name: sorted(now) for name, now in secrets.items()}
     with record.changed(file, plan.project, [one.entry for one in plan.applications], names, plan.owner):
         # A secret that became a setting is still in the vault, and would be refused as a duplicate.
-        up.play(inventory, "validate", variables={secret_versions.VARIABLE: {}} if any(gone.values()) else None)
+        playbooks.play(inventory, "validate", variables={secret_versions.VARIABLE: {}} if any(gone.values()) else None)
         service_secrets.store(inventory, secrets)
         service_secrets.store(inventory, gone, secret_versions.REMOVED)
 
 
-def _add_images(plan: Plan, work: up.Run, folder: Path) -> set[Path]:
+def _add_images(plan: Plan, state: Path, folder: Path) -> set[Path]:
     """Give each entry its image, and return the archives. Services with the same source share one."""
     saved: dict[Source, images.Image] = {}
     for one in plan.applications:
         if one.source not in saved:
             with phase(f"image {one.name}") as current:
-                prerequisites.ensure({"podman": "podman"}, current, work.log("prerequisites"))
-                saved[one.source] = images.save(one.source, one.name, folder, current, work.log(f"image-{one.name}"))
+                prerequisites.ensure({"podman": "podman"}, current, state / "log/prerequisites.log")
+                saved[one.source] = images.save(
+                    one.source, one.name, folder, current, state / f"log/image-{one.name}.log"
+                )
         image = saved[one.source]
         mounted = [item.split(":")[1] for item in one.entry.get("volumes", [])]
         for declared in image.volumes:
             if declared not in (volumes.TEMPORARY, *one.entry.get("writable", []), *mounted):
                 raise UserError(f"The image of {one.key} declares a volume: {volumes.refusal(declared)}")
         one.entry["image"] = f"{plan.project}@{image.digest}"
-        one.entry["archive"] = record.archive(image.archive.relative_to(work.state))
+        one.entry["archive"] = record.archive(image.archive.relative_to(state))
     return {image.archive for image in saved.values()}

@@ -15,9 +15,10 @@ from typing import Any
 import yaml
 
 from freehold import paths
-from freehold.controller import ssh_command, state_folders
-from freehold.controller.progress import CommandError, Phase
+from freehold.controller import secrets, ssh_command, state_folders
+from freehold.controller.progress import CommandError, Phase, phase
 from freehold.errors import UserError, WrongValueError
+from freehold.lab import Lab, lab_name
 
 TASK = re.compile(r"^(?:TASK|RUNNING HANDLER) \[(.*)\] \**$")
 # The heading above comes only with a task's first result. This line comes at its start, also if it is then skipped.
@@ -159,6 +160,15 @@ def run(
     return output.hosts
 
 
+def play(inventory: str, name: str, *, variables: Mapping[str, object] | None = None) -> dict[str, HostRecap]:
+    """Run a playbook as a phase of its own, and return its recap by host."""
+    is_lab = inventory == state_folders.LAB_INVENTORY
+    folder = Lab(lab_name()).state if is_lab else paths.project() / ".state" / inventory
+    more = ("-e", json.dumps(variables)) if variables else ()
+    with phase(name) as current:
+        return run(name, inventory, current, folder / "log" / f"{name}.log", *more)
+
+
 def ask(inventory: str, hosts: str, module: str, arguments: str, *, become: bool = True) -> dict[str, dict[str, Any]]:
     """Return what a module answers on each host, those that fail or cannot be reached included.
 
@@ -194,6 +204,22 @@ def variables(
         if answer.get("failed"):
             raise InventoryError(f"inventories/{inventory}, {host}: {answer['msg']}")
     return {host: answer["msg"] for host, answer in answers.items()}
+
+
+def state_folder(inventory: str) -> Path:
+    """Return the folder in which an inventory keeps its CA, host keys and artifacts on this machine.
+
+    Raises InventoryError if the inventory names none.
+    """
+    if file := secrets.file(inventory):
+        return file.parent
+    found = next(iter(variables(inventory, "all", "topology_state_dir").values()))
+    if not found["topology_state_dir"]:
+        raise InventoryError(
+            f"inventories/{inventory}: topology_state_dir is empty. "
+            "Set it in group_vars/all, as inventories/example does."
+        )
+    return Path(os.path.normpath(found["topology_state_dir"]))
 
 
 def services(inventory: str) -> dict[str, dict[str, Any]]:

@@ -14,6 +14,8 @@ import yaml
 from freehold.lab import Lab, lab_name
 
 VARIABLE = "topology_state_dir"
+# The inventories whose hosts Freehold creates on this machine.
+LAB_INVENTORY, VAGRANT_INVENTORY = "lab", "vagrant"
 # The most characters that a lab's name leaves to a suffix.
 KEPT_CHARACTERS = 24
 

@@ -8,8 +8,8 @@ import subprocess
 import sys
 
 from freehold import paths
+from freehold.controller.state_folders import LAB_INVENTORY
 from freehold.errors import FAILED, UserError
-from freehold.operations.platform import up
 
 FILE = paths.HOME / "tests/drills/test_drills.py"
 PREFIX = "test_"
@@ -27,7 +27,7 @@ def described() -> dict[str, str]:
 
 def run(inventory: str, name: str) -> int:
     """Run a drill and return the exit status."""
-    if inventory != up.LAB_INVENTORY:
+    if inventory != LAB_INVENTORY:
         raise UserError(f"Drills place orders and change hosts, so they run only in the lab (not in {inventory}).")
     test = f"{FILE}::{PREFIX}{name.replace('-', '_')}"
     command = [sys.executable, "-m", "pytest", "--quiet", "--capture=no", "-rs", test]

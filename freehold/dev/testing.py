@@ -22,13 +22,13 @@ import yaml
 from freehold import paths
 from freehold.controller import playbooks, prerequisites, secrets
 from freehold.controller.progress import Phase, console, notes, phase
+from freehold.controller.state_folders import LAB_INVENTORY
 from freehold.dev.checks import LOGS, Check, Result, pytest, run_checks, summarise
 from freehold.lab import Lab, cgroups, lab_name, layouts, network
 from freehold.locks import locked
 from tests.support.deadline import END, LINTING, TOO_SLOW, UNTIL
 
 ROOT = paths.HOME
-LAB_INVENTORY = "lab"
 # `make test` has to end within 90 minutes, also on a slow machine. After these minutes it starts no other role, and no
 # other test of the whole system. After the last, it interrupts such a test. The summary names what it left out.
 ROLES_MINUTES, SYSTEM_MINUTES, END_MINUTES = 45, 70, 84

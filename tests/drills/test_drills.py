@@ -13,10 +13,9 @@ from pathlib import Path
 
 import pytest
 
-from freehold.controller import controller_state
+from freehold.controller import controller_state, playbooks
 from freehold.controller.vault import Vault
 from freehold.errors import UserError
-from freehold.operations.platform import up
 from freehold.operations.security import rotation
 from tests.drills.conftest import SKUS, Drill
 from tests.support import (
@@ -179,7 +178,7 @@ def test_replace_ca(site: Site, drill: Drill) -> None:
     """A new certificate authority replaces the previous one."""
     previous = site.authority.read_text(encoding="ascii")
     # The client reads the authorities when it starts. Users get both from `replace-ca --pause`.
-    up.play(site.inventory, "replace_ca", variables={"step": "trust"})
+    playbooks.play(site.inventory, "replace_ca", variables={"step": "trust"})
     with drill("replace-ca"):
         freehold("replace-ca", seconds=LONG_SECONDS)
     new = site.authority.read_text(encoding="ascii")

@@ -13,9 +13,9 @@ from pathlib import Path
 import pytest
 import yaml
 
-from freehold.controller import specs
+from freehold.controller import playbooks, specs
 from freehold.lab import Lab
-from freehold.operations.platform import up
+from freehold.operations.platform import converge
 from tests.inventory.conftest import ROOT, Inventory, run_playbook, variables
 
 # But for one that asks Amazon which hosts it has: tests/aws.
@@ -198,6 +198,6 @@ def test_a_lab_that_lost_its_secrets_gets_no_new_ones(tmp_path: Path, monkeypatc
     """Its hosts have the old ones, so `make converge` must go on refusing it."""
     (tmp_path / "pki").mkdir()
     monkeypatch.setattr("freehold.controller.secrets.file", lambda _: tmp_path / "secrets.yml")
-    monkeypatch.setattr(up, "play", lambda *_: None)
-    up.validate("lab")
+    monkeypatch.setattr(playbooks, "play", lambda *_: None)
+    converge.validate("lab")
     assert not (tmp_path / "secrets.yml").exists()

@@ -20,8 +20,8 @@ from pathlib import Path
 
 from freehold.artifacts import ArtifactError
 from freehold.controller.progress import console
+from freehold.controller.state_folders import LAB_INVENTORY
 from freehold.dev.checks import BUILD
-from freehold.dev.testing import LAB_INVENTORY
 from freehold.lab import LabError
 from freehold.lab.podman import podman
 from tests.load import chart, customers, ladder, mix, readme, references, report, vegeta

@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from freehold.controller import playbooks
-from freehold.operations.platform.up import ORDER_SERVICES
+from freehold.sample.shop import ORDER_SERVICES
 from tests.support.site import Site
 
 STORES = ("postgres", "rabbitmq", "valkey")

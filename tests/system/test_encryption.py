@@ -17,9 +17,9 @@ import httpx
 import pytest
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
+from freehold.controller import playbooks
 from freehold.controller.progress import CommandError
 from freehold.controller.vault import Vault
-from freehold.operations.platform import up
 from tests.support import deploys, faults, health, images, openbao, people
 from tests.support.commands import freehold
 from tests.support.needs import PAUSE_SECONDS, VIP_SECONDS, asked, converge, eventually, inside, variables_file
@@ -217,7 +217,7 @@ def test_a_vault_that_lacks_a_used_secret_is_refused(site: Site) -> None:
 
 def test_such_a_vault_is_not_backed_up(site: Site) -> None:
     with pytest.raises(CommandError, match="unreadable"):
-        up.play(site.inventory, "backup", variables={"openbao_secret": ""})
+        playbooks.play(site.inventory, "backup", variables={"openbao_secret": ""})
     freehold("backup", seconds=900)
 
 

@@ -14,7 +14,7 @@ from pathlib import Path
 import httpx
 import pytest
 
-from freehold.operations.platform import up
+from freehold.controller import playbooks
 from freehold.sample import app_image
 from tests.support import buckets, deploys, health, images, people, watch
 from tests.support.commands import freehold
@@ -298,5 +298,7 @@ def test_data_stays_until_its_deletion_is_confirmed(site: Site, notes: httpx.Cli
     assert not site.ask(host, f"sudo grep -rlx --include='*.data' {key} /var/lib/swift || test $? = 1")
     # What the inventory lists is not the data of a need.
     for name in (NAME, "orders", "pictures", "keycloak"):
-        recap = up.play(site.inventory, "remove", variables={"service": name, "confirm": Path(site.inventory).name})
+        recap = playbooks.play(
+            site.inventory, "remove", variables={"service": name, "confirm": Path(site.inventory).name}
+        )
         assert not any(seen.changed for seen in recap.values()), name

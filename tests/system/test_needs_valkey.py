@@ -12,9 +12,9 @@ from pathlib import Path
 import httpx
 import pytest
 
+from freehold.controller import playbooks
 from freehold.lab.debian import APT_OPTIONS, SUITE, apt_sources
 from freehold.lab.machine import run
-from freehold.operations.platform import up
 from freehold.sample import app_image
 from tests.support import deploys, health, images, people, watch
 from tests.support.commands import freehold
@@ -363,7 +363,9 @@ def test_data_stays_until_its_deletion_is_confirmed(site: Site, jobs: httpx.Clie
     command(site, "SET", f"{SHARED}:key", "text", service=SHARED)
 
     def deletes(name: str) -> bool:
-        recap = up.play(site.inventory, "remove", variables={"service": name, "confirm": Path(site.inventory).name})
+        recap = playbooks.play(
+            site.inventory, "remove", variables={"service": name, "confirm": Path(site.inventory).name}
+        )
         return any(seen.changed for seen in recap.values())
 
     assert not deletes(WEB)

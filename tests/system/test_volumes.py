@@ -18,8 +18,8 @@ import pytest
 from botocore.exceptions import ClientError
 
 from freehold import paths
+from freehold.controller import playbooks
 from freehold.operations.backup.service_volumes import PROGRAM
-from freehold.operations.platform import up
 from tests.support import buckets, deploys, health, images, people, watch
 from tests.support.commands import freehold
 from tests.support.needs import asked, converge, eventually, inside, variables_file
@@ -348,7 +348,7 @@ def test_another_host_takes_over_and_the_old_files_never_return(
 
 def test_the_files_stay_until_their_deletion_is_confirmed(site: Site) -> None:
     def deletes() -> bool:
-        recap = up.play(site.inventory, "remove", variables={"service": VOLUME, "confirm": "lab"})
+        recap = playbooks.play(site.inventory, "remove", variables={"service": VOLUME, "confirm": "lab"})
         return any(seen.changed for seen in recap.values())
 
     host = site.groups["app"][0]

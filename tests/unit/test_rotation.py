@@ -16,7 +16,6 @@ from freehold.controller.vault import Vault, changed
 from freehold.errors import UserError, WrongValueError
 from freehold.operations.backup import backups, recovery_sheet
 from freehold.operations.backup.recovery_sheet import Sheet
-from freehold.operations.platform import up
 from freehold.operations.security import rotation
 
 ROOT = paths.HOME
@@ -91,7 +90,7 @@ def test_an_interrupted_rotation_continues_and_a_second_one_keeps_the_keys_of_st
         if steps == ["", "accept", "switch"]:
             raise CommandError(["site.yml"], 2, inventory / "zz.yml", "a host does not answer")
 
-    monkeypatch.setattr(up, "play", play)
+    monkeypatch.setattr(playbooks, "play", play)
     first = Vault(NAME).values
     with pytest.raises(CommandError):
         rotation.rotate(NAME)
@@ -127,7 +126,7 @@ def test_an_interrupted_rotation_continues_and_a_second_one_keeps_the_keys_of_st
 def test_a_rotation_that_an_earlier_version_began_replaces_the_signing_keys(monkeypatch: pytest.MonkeyPatch) -> None:
     Vault(NAME).change({rotation.VARIABLE: {"step": "forget"}})
     keys = []
-    monkeypatch.setattr(up, "play", lambda *_, **__: keys.append(Vault(NAME).values[rotation.KEYS]))
+    monkeypatch.setattr(playbooks, "play", lambda *_, **__: keys.append(Vault(NAME).values[rotation.KEYS]))
     rotation.rotate(NAME)
     assert keys[0]
 
@@ -138,10 +137,10 @@ def test_the_passphrase_changes_only_after_the_user_has_its_sheet(
     """Otherwise nobody could open the backups after a disaster."""
     place = {"url": "https://example.org/bucket", "access_key": "a", "secret_key": "b"}
     (inventory / "zz.yml").write_text(yaml.safe_dump({"backup_offsite": place}), encoding="utf-8")
-    monkeypatch.setattr(up, "play", lambda *_: None)
+    monkeypatch.setattr(playbooks, "play", lambda *_: None)
     saved = []
     monkeypatch.setattr(backups, "make", lambda *_, **__: saved.append(Vault(NAME).values[rotation.VARIABLE]["step"]))
-    before, file = Vault(NAME).values, up.Run(NAME, 0).state / rotation.NEXT / recovery_sheet.FILE
+    before, file = Vault(NAME).values, playbooks.state_folder(NAME) / rotation.NEXT / recovery_sheet.FILE
     with pytest.raises(UserError, match="No secret is replaced yet"):
         rotation.rotate(NAME)
     copied = Sheet.read(file)
@@ -157,7 +156,7 @@ def test_the_passphrase_changes_only_after_the_user_has_its_sheet(
 
 def test_an_edit_of_the_vault_before_the_first_step_is_kept(inventory: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """The plan was made for other values."""
-    monkeypatch.setattr(up, "play", lambda *_: Vault(NAME).change({"mine": "new"}))
+    monkeypatch.setattr(playbooks, "play", lambda *_: Vault(NAME).change({"mine": "new"}))
     with pytest.raises(UserError, match="was changed meanwhile"):
         rotation.rotate(NAME)
     assert Vault(NAME).values["mine"] == "new"

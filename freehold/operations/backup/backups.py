@@ -24,7 +24,6 @@ from freehold.errors import FAILED, UserError
 from freehold.operations.backup import recovery_sheet, service_volumes
 from freehold.operations.backup.backup_protection import Protection, State
 from freehold.operations.backup.recovery_sheet import Sheet
-from freehold.operations.platform import up
 
 PROGRAM = "/usr/local/sbin/freehold-backup"
 
@@ -67,7 +66,7 @@ class Backups:
 def make(inventory: str, *, test: bool) -> None:
     """Back up everything now; raise UserError with each part that failed."""
     backups = Backups(inventory)
-    up.play(inventory, "backup")
+    playbooks.play(inventory, "backup")
     with phase("upload"):
         # First, because their buckets go to the off-site storage.
         volumes = service_volumes.back_up(inventory)

@@ -119,7 +119,7 @@ def _unpack(inventory: str, content: dict[str, Any]) -> None:
         os.environ[PASSWORD_FILE] = str(file)
     if is_new:
         controller_state.write(paths.inventory(inventory), content["inventory"])
-    controller_state.write(up.Run(inventory, 0).state, content["state"])
+    controller_state.write(playbooks.state_folder(inventory), content["state"])
 
 
 def _move(wishes: new_inventory.Wishes, reports: list[dict[str, Any]]) -> None:

@@ -11,12 +11,12 @@ from pathlib import Path
 
 import rich_click as click
 
+from freehold.controller import playbooks
 from freehold.controller.hints import hint
 from freehold.controller.progress import notes, phase
 from freehold.errors import UserError, WrongValueError
 from freehold.operations.backup import service_volumes
 from freehold.operations.backup.backups import Backups, local
-from freehold.operations.platform import up
 
 
 def moment(text: str, parameter: str = "to") -> float:
@@ -78,7 +78,7 @@ def in_place(inventory: str, to: float, place: str, confirm: str) -> None:
     warning = f"All databases go back to {local(to)}, including users. They lose every later change."
     name = confirmed(inventory, confirm, warning)
     _backups(inventory, place)
-    up.play(inventory, "restore", variables={"to": to, "place": place, "confirm": name})
+    playbooks.play(inventory, "restore", variables={"to": to, "place": place, "confirm": name})
     print(f"The databases are as they were at {local(to)}. Each host keeps its old data folder.")
     print(f"To delete these folders: {hint('restore', remove='old', inventory=inventory)}")
 

@@ -20,7 +20,6 @@ from freehold import paths
 from freehold.controller import playbooks
 from freehold.controller.progress import notes
 from freehold.errors import UserError, WrongValueError
-from freehold.operations.platform import up
 
 ENTRY_POINT = "freehold.deploy_keys"
 MAX_GB, CHUNK_BYTES = 4, 1 << 20
@@ -71,7 +70,7 @@ def receive(inventory: str, services: str) -> None:
     with tempfile.NamedTemporaryFile(dir="/var/tmp", suffix=".tar") as archive:  # /tmp is often in memory
         _save(sys.stdin.buffer, archive)
         image = {"image": services.partition(",")[0], "archive": archive.name}
-        up.play(inventory, "deploy", variables={"service": services, "canary": "--canary" in asked, **image})
+        playbooks.play(inventory, "deploy", variables={"service": services, "canary": "--canary" in asked, **image})
 
 
 def main() -> int:

@@ -9,7 +9,6 @@ from dataclasses import asdict, dataclass
 from rich.table import Table
 from rich.text import Text
 
-from freehold.commands.options import MAX_LOG_LINES
 from freehold.controller.progress import console, notes
 from freehold.operations.monitoring import logs
 
@@ -40,12 +39,12 @@ def rows(lines: Iterable[str]) -> list[Row]:
     return sorted(found.values(), key=lambda row: (-row.blocked - row.would_block, row.service, row.field, row.rule))
 
 
-def show(inventory: str, since: str, *, as_json: bool) -> None:
+def show(inventory: str, since: str, max_lines: int, *, as_json: bool) -> None:
     """Print the report."""
-    lines = logs.find(inventory, logs.Wanted("waf-audit", "", since, '"findings"', MAX_LOG_LINES))
+    lines = logs.find(inventory, logs.Wanted("waf-audit", "", since, '"findings"', max_lines))
     found = rows(text for _, _, text in lines)
-    if len(lines) == MAX_LOG_LINES:
-        notes.print(f"Only the last {MAX_LOG_LINES} requests are counted.")
+    if len(lines) == max_lines:
+        notes.print(f"Only the last {max_lines} requests are counted.")
     if as_json:
         print(json.dumps([asdict(row) for row in found], indent=2))
     elif not found:

@@ -6,10 +6,10 @@ import subprocess
 
 from freehold import paths
 from freehold.controller.progress import phase
+from freehold.controller.state_folders import LAB_INVENTORY, VAGRANT_INVENTORY
 from freehold.errors import UserError, WrongValueError
 from freehold.lab import Lab, lab_name
 from freehold.lab.podman import podman
-from freehold.operations.platform.up import LAB_INVENTORY, VAGRANT_INVENTORY
 
 
 def remove_lab(inventory: str) -> None:

@@ -12,7 +12,7 @@ import shlex
 import shutil
 import sys
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import cache, cached_property, partial
 from pathlib import Path
@@ -23,15 +23,13 @@ from freehold.controller import playbooks, prerequisites, secrets
 from freehold.controller.hints import hint
 from freehold.controller.progress import CommandError, Phase, ahead, console, phase
 from freehold.controller.site_proxy import avoids_proxy, private_address
+from freehold.controller.state_folders import LAB_INVENTORY, VAGRANT_INVENTORY
 from freehold.errors import UserError
 from freehold.lab import Lab, lab_name
 from freehold.operations.deploys import changed_images
-from freehold.operations.platform import site_name
+from freehold.operations.platform import converge, site_name
+from freehold.sample.shop import ORDER_SERVICES, RECEIPTS
 
-LAB_INVENTORY = "lab"
-VAGRANT_INVENTORY = "vagrant"
-ORDER_SERVICES = ("orders-api", "orders-worker")
-RECEIPTS = "orders-receipts"
 # A new Prometheus needs some time until it has evaluated its rules.
 HEALTHY_SECONDS = 300
 
@@ -81,19 +79,8 @@ class Run:
 
     @cached_property
     def state(self) -> Path:
-        """Return the folder of what this environment keeps on this machine.
-
-        Raises InventoryError where the inventory names none.
-        """
-        if file := secrets.file(self.inventory):
-            return file.parent
-        found = next(iter(playbooks.variables(self.inventory, "all", "topology_state_dir").values()))
-        if not found["topology_state_dir"]:
-            raise playbooks.InventoryError(
-                f"inventories/{self.inventory}: topology_state_dir is empty. "
-                "Set it in group_vars/all, as inventories/example does."
-            )
-        return Path(os.path.normpath(found["topology_state_dir"]))
+        """Return the state folder."""
+        return playbooks.state_folder(self.inventory)
 
     def log(self, name: str) -> Path:
         """Return where a phase's output goes."""
@@ -259,39 +246,6 @@ def prepare(inventory: str) -> None:
     _prepare(Run(inventory, time.time()))
 
 
-def play(inventory: str, *names: str, variables: Mapping[str, object] | None = None) -> dict[str, playbooks.HostRecap]:
-    """Run playbooks one after the other, each as a phase, and return the recap of the last one."""
-    recap = {}
-    logs = (Lab(lab_name()).state if inventory == LAB_INVENTORY else paths.project() / ".state" / inventory) / "log"
-    for name in names:
-        with phase(name) as current:
-            more = ("-e", json.dumps(variables)) if variables else ()
-            recap = playbooks.run(name, inventory, current, logs / f"{name}.log", *more)
-    return recap
-
-
-def validate(inventory: str) -> None:
-    """Check an inventory. A lab that was never built gets its secrets first, or each would be reported as missing."""
-    if (file := secrets.file(inventory)) and not file.exists() and not (file.parent / "pki").exists():
-        secrets.generate(file)
-    play(inventory, "validate")
-
-
-def converge(inventory: str) -> None:
-    """Apply the inventory, and deploy the images that have changed in it."""
-    play(inventory, "validate")
-    deploys = changed_images.due(inventory)
-    waiting = [name for deploy in deploys for name in deploy.services]
-    play(inventory, "site", variables={"service_deploying": waiting} if waiting else None)
-    _deploy_changed(inventory, deploys)
-
-
-def _deploy_changed(inventory: str, deploys: list[changed_images.Deploy]) -> None:
-    for deploy in deploys:
-        console.print(f"Deploying {deploy.image} to {', '.join(deploy.services)}.", markup=False)
-        play(inventory, "deploy", variables=deploy.variables)
-
-
 def up(inventory: str, *, recover: bool = False, as_of: int = 0) -> None:
     """Build or finish what the inventory describes, prove it, and say how to use it.
 
@@ -312,7 +266,7 @@ def up(inventory: str, *, recover: bool = False, as_of: int = 0) -> None:
     run.phase("site", _site)
     if run.deploys_shop:
         run.phase("deploy", _deploy)
-    _deploy_changed(inventory, run.deploys)
+    converge.deploy_changed(inventory, run.deploys)
     run.phase("smoke", _prove)
     seconds = round(time.time() - started, 1)
     _report(run, seconds)

@@ -11,7 +11,6 @@ from freehold.controller import playbooks
 from freehold.controller.hints import hint
 from freehold.controller.progress import console, phase
 from freehold.errors import NoAnswerError, UserError
-from freehold.operations.platform import up
 
 # etcd waits for a second round while Patroni is updated.
 ROUNDS = 2
@@ -72,7 +71,7 @@ def update(inventory: str, wishes: Wishes, *, check: bool) -> None:
     for _ in range(ROUNDS):
         if not waits:
             return
-        up.play(inventory, "update", variables=variables | request)
+        playbooks.play(inventory, "update", variables=variables | request)
         request = {}
         waits = _show(look(inventory, variables))
         if waits and until and time.time() > until:

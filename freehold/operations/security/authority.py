@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from freehold import paths
+from freehold.controller import playbooks
 from freehold.controller.hints import hint
 from freehold.controller.progress import console
 from freehold.errors import UserError
 from freehold.operations.deploys import changed_images
-from freehold.operations.platform import up
 
 STEPS = {
     "trust": "all components trust both authorities",
@@ -18,7 +18,7 @@ STEPS = {
 
 def replace(inventory: str, *, pause: bool, downtime: bool) -> None:
     """Do the steps that remain; with `pause`, only the first."""
-    folder = up.Run(inventory, 0.0).state / "pki"
+    folder = playbooks.state_folder(inventory) / "pki"
     if not (folder / "ca.key").exists():
         raise UserError(f"{paths.short(folder)} has no certificate authority. Run this where the state folder is.")
     # It names the step that has not been completed.
@@ -39,10 +39,12 @@ def replace(inventory: str, *, pause: bool, downtime: bool) -> None:
             )
             return
         console.print(f"Step {number} of {len(names)}: {STEPS[step]}.", markup=False)
-        up.play(inventory, "replace_ca", variables={"step": step})
-        up.play(inventory, "site")
+        playbooks.play(inventory, "replace_ca", variables={"step": step})
+        playbooks.play(inventory, "site")
         # Parts load a new certificate while they run, but most read the authorities only at their start.
         if step != "sign":
-            up.play(inventory, "update", variables={"request": "restart", "install": False, "downtime": downtime})
+            playbooks.play(
+                inventory, "update", variables={"request": "restart", "install": False, "downtime": downtime}
+            )
     record.unlink()
     console.print(f"The authority is replaced. Save the new one: {hint('backup', inventory=inventory)}", markup=False)

@@ -21,7 +21,7 @@ from freehold.locks import locked
 from freehold.operations.backup import backups, recovery_sheet
 from freehold.operations.backup.recovery_sheet import Sheet
 from freehold.operations.deploys import changed_images
-from freehold.operations.platform import up
+from freehold.sample.shop import ORDER_SERVICES, RECEIPTS
 
 VARIABLE = "topology_rotation"
 # Keycloak generates its signing keys itself. The vault has only their name, and a new one makes the role replace them.
@@ -144,7 +144,7 @@ def _plan(inventory: str, vault: Vault) -> tuple[dict[str, dict[str, str]], dict
         one = {"old": str(hosts[0][name]), "new": new[name], "way": way}
         if not (is_in_vault(name) and is_in_vault((OTHERS | EARLIER).get(name, name))):
             kept[name] = f"its value is not written in {paths.short(vault.file)}"
-        elif own := [user for user in users if user not in (*up.ORDER_SERVICES, up.RECEIPTS)]:
+        elif own := [user for user in users if user not in (*ORDER_SERVICES, RECEIPTS)]:
             kept[name] = f"your service {own[0]} uses it"
         elif way == "spare" and users and not _logs_in_as_spare(inventory, services, name, one):
             kept[name] = f"your settings of {users[0]} have a fixed user name"
@@ -194,7 +194,7 @@ def _begin(inventory: str, state: Path, code: str) -> None:
     if PASSPHRASE in plan and (sheet := _next_sheet(inventory, state / NEXT, plan[PASSPHRASE]["new"], code)):
         plan[PASSPHRASE]["new"] = sheet.passphrase
     # Hosts must have the old secrets of the vault, and all must answer.
-    up.play(inventory, "site")
+    playbooks.play(inventory, "site")
     if (now := Vault(inventory)).values != vault.values:
         raise UserError(f"{paths.short(vault.file)} was changed meanwhile. No secret is replaced yet: start again.")
     now.change(changes(next(iter(STEPS)), now.values, plan) | _new_keys())
@@ -222,10 +222,12 @@ def _steps(inventory: str, state: Path, code: str, *, downtime: bool) -> Vault:
             raise UserError(f"{VARIABLE} in {paths.short(vault.file)} must have a step: {', '.join(steps)}.")
         number = steps.index(rotation["step"]) + 1
         console.print(f"Step {number} of {len(steps)}: {STEPS[rotation['step']]}.", markup=False)
-        up.play(inventory, "site")
+        playbooks.play(inventory, "site")
         if was_interrupted:
             # The interrupted run may have written files that no part has loaded, and this run found them unchanged.
-            up.play(inventory, "update", variables={"request": "restart", "install": False, "downtime": downtime})
+            playbooks.play(
+                inventory, "update", variables={"request": "restart", "install": False, "downtime": downtime}
+            )
             was_interrupted = False
         if rotation["step"] == "accept":
             _save_keys(inventory)
@@ -237,7 +239,7 @@ def _steps(inventory: str, state: Path, code: str, *, downtime: bool) -> Vault:
 
 def rotate(inventory: str, code: str = "", *, downtime: bool = False) -> None:
     """Begin a rotation, or continue the one in the vault. `code` is that of the new recovery sheet."""
-    state = up.Run(inventory, 0.0).state
+    state = playbooks.state_folder(inventory)
     with locked(state / "locks" / "rotation"):
         vault = _steps(inventory, state, code, downtime=downtime)
     console.print(

@@ -12,8 +12,8 @@ from typing import NoReturn
 from freehold.controller import playbooks
 from freehold.controller.progress import notes
 from freehold.errors import NoAnswerError, UserError, WrongValueError
+from freehold.sample.shop import WORKER
 
-WORKER = "orders-worker-1"
 NOT_REACHED = 255  # as ssh ends if it cannot log in
 JOBS = "/usr/local/lib/freehold/replicas/jobs.py"
 ANY_SHELL = ("sh", "-c", "command -v bash >/dev/null && exec bash || exec sh")

@@ -6,7 +6,7 @@ from freehold.controller import playbooks
 from freehold.controller.hints import hint
 from freehold.errors import UserError
 from freehold.operations.backup import restore
-from freehold.operations.platform import up
+from freehold.operations.platform import converge
 
 
 def remove(inventory: str, service: str, *, delete_data: bool, confirm: str) -> None:
@@ -20,7 +20,7 @@ def remove(inventory: str, service: str, *, delete_data: bool, confirm: str) -> 
     if not delete_data:
         if is_listed:
             raise UserError(f"First remove {service} from `services` in inventories/{inventory}.")
-        up.converge(inventory)
+        converge.converge(inventory)
         print(f"{service} does not run. Its data stays. To delete it:")
         print(f"    {hint('remove', service=service, delete_data=True, inventory=inventory)}")
         return
@@ -31,8 +31,8 @@ def remove(inventory: str, service: str, *, delete_data: bool, confirm: str) -> 
         f"they were made by hand. Messages are in no backup.{kept}"
     )
     name = restore.confirmed(inventory, confirm, warning)
-    up.converge(inventory)
-    recap = up.play(inventory, "remove", variables={"service": service, "confirm": name})
+    converge.converge(inventory)
+    recap = playbooks.play(inventory, "remove", variables={"service": service, "confirm": name})
     if any(host.changed for host in recap.values()):
         print(f"The data of {service} is deleted.")
     else:

@@ -17,7 +17,7 @@ from freehold.controller.hints import hint
 from freehold.controller.vault import Vault
 from freehold.errors import UserError, WrongValueError
 from freehold.locks import locked
-from freehold.operations.platform import up
+from freehold.operations.platform import converge
 from freehold.service_data.secret_versions import GENERATED, GIVEN, REMOVED, VARIABLE, Secret, current, versions
 
 NAME = "[A-Za-z_][A-Za-z0-9_]{0,99}"
@@ -145,7 +145,7 @@ class Named:
                 raise UserError(f"{self.service} has {self.name} in its `{key}`. Remove it there first.")
         if entry["needs"]:  # which set variables, too
             trial = {self.service: {self.name: [Secret(1, GIVEN, "", "", "trial").stored()]}}
-            up.play(self.inventory, "validate", variables={VARIABLE: trial})
+            playbooks.play(self.inventory, "validate", variables={VARIABLE: trial})
 
     def _apply(self, value: str, state: str) -> None:
         store(self.inventory, {self.service: {self.name: value}}, state)
@@ -156,4 +156,4 @@ class Named:
         if self.later:
             print(f"To apply it: {hint('converge', inventory=self.inventory)}")
         else:
-            up.converge(self.inventory)
+            converge.converge(self.inventory)

@@ -1,0 +1,30 @@
+"""`validate` and `converge`: check an inventory, and apply it to its hosts."""
+
+from __future__ import annotations
+
+from freehold.controller import playbooks, secrets
+from freehold.controller.progress import console
+from freehold.operations.deploys import changed_images
+
+
+def validate(inventory: str) -> None:
+    """Check an inventory. A lab that was never built gets its secrets first, or each would be reported as missing."""
+    if (file := secrets.file(inventory)) and not file.exists() and not (file.parent / "pki").exists():
+        secrets.generate(file)
+    playbooks.play(inventory, "validate")
+
+
+def converge(inventory: str) -> None:
+    """Apply the inventory, and deploy the images that have changed in it."""
+    playbooks.play(inventory, "validate")
+    deploys = changed_images.due(inventory)
+    waiting = [name for deploy in deploys for name in deploy.services]
+    playbooks.play(inventory, "site", variables={"service_deploying": waiting} if waiting else None)
+    deploy_changed(inventory, deploys)
+
+
+def deploy_changed(inventory: str, deploys: list[changed_images.Deploy]) -> None:
+    """Deploy each image, one after the other."""
+    for deploy in deploys:
+        console.print(f"Deploying {deploy.image} to {', '.join(deploy.services)}.", markup=False)
+        playbooks.play(inventory, "deploy", variables=deploy.variables)
