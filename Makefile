@@ -1,5 +1,5 @@
-# An index of commands: `make` alone lists them. freehold/cli.py describes each one, its options and the variables that
-# set them: `make logs SERVICE=etcd SINCE=15m` is `freehold logs etcd --since 15m`.
+# An index of commands: `make` alone lists them. freehold/commands/ describes each one, its options and the variables
+# that set them: `make logs SERVICE=etcd SINCE=15m` is `freehold logs etcd --since 15m`.
 .DEFAULT_GOAL := help
 .SILENT:
 export PYTHONUNBUFFERED := 1

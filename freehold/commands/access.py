@@ -2,18 +2,16 @@
 
 from __future__ import annotations
 
-import rich_click as click
-
-from freehold.commands.command import Command
+from freehold.commands.command import OPERATE, Panel
 from freehold.commands.options import INVENTORY, JSON
 from freehold.commands.parameters import Argument
 
-PANEL = "Operate"
+COMMANDS = Panel(OPERATE)
 _ONLY = Argument(["name"], envvar="WHO", default="", example="orders-api", help="Only this service, person or thing.")
 _PERSON = Argument(["name"], envvar="WHO", example="ada", help="Name in topology_operators.")
 
 
-@click.command("access", cls=Command, panel=PANEL, params=[_ONLY, JSON, INVENTORY])
+@COMMANDS.command("access", params=[_ONLY, JSON, INVENTORY])
 def _access(inventory: str, name: str, as_json: bool) -> None:
     """Show which service and which person may use what."""
     from freehold.operations.security import access
@@ -21,12 +19,9 @@ def _access(inventory: str, name: str, as_json: bool) -> None:
     access.show(inventory, name, as_json=as_json)
 
 
-@click.command("invite", cls=Command, panel=PANEL, params=[_PERSON, INVENTORY])
+@COMMANDS.command("invite", params=[_PERSON, INVENTORY])
 def _invite(inventory: str, name: str) -> None:
     """Print a temporary password with which an operator opens the dashboards and the logs."""
     from freehold.operations.security import access
 
     access.invite(inventory, name)
-
-
-COMMANDS = (_access, _invite)

@@ -6,25 +6,15 @@ from pathlib import Path
 
 import rich_click as click
 
-from freehold.commands.command import Command
-from freehold.commands.options import ADDRESSES, HOST_NAME, INVENTORY, JSON, USER
+from freehold.commands.command import BACKUPS, Panel
+from freehold.commands.options import ADDRESSES, CONFIRM, HOST_NAME, INVENTORY, JSON, USER
 from freehold.commands.parameters import Argument, OneOf, Option, Text
 
-PANEL = "Backups"
-CONFIRM = Option(
-    ["--confirm"],
-    envvar="CONFIRM",
-    default="",
-    example="production",
-    is_usual=False,
-    help="Name of the environment, so that nothing is asked.",
-)
+COMMANDS = Panel(BACKUPS)
 
 
-@click.command(
+@COMMANDS.command(
     "backup",
-    cls=Command,
-    panel=PANEL,
     params=[
         Option(["--test"], envvar="TEST", is_flag=True, help="Also test a restore from each place."),
         Option(["--sheet"], envvar="SHEET", is_flag=True, help="Only write the recovery sheet."),
@@ -51,7 +41,7 @@ def _backup(inventory: str, test: bool, sheet: bool, confirm: str) -> None:
         backups.make(inventory, test=test)
 
 
-@click.command("backups", cls=Command, panel=PANEL, params=[JSON, INVENTORY])
+@COMMANDS.command("backups", params=[JSON, INVENTORY])
 def _backups(inventory: str, as_json: bool) -> int:
     """Show the age and size of the backups, and the last tested restore.
 
@@ -63,10 +53,8 @@ def _backups(inventory: str, as_json: bool) -> int:
     return backups.show(inventory, as_json=as_json)
 
 
-@click.command(
+@COMMANDS.command(
     "restore",
-    cls=Command,
-    panel=PANEL,
     params=[
         Option(["--to"], envvar="TO", default="", example="2027-01-05 14:30", help="Time, by default in your zone."),
         Option(["--in-place"], envvar="IN_PLACE", is_flag=True, help="Replace the running databases."),
@@ -152,10 +140,8 @@ def _restore(
         restore.copy(inventory, restore.moment(to), place, host)
 
 
-@click.command(
+@COMMANDS.command(
     "recover",
-    cls=Command,
-    panel=PANEL,
     is_target=False,
     params=[
         Argument(
@@ -192,6 +178,3 @@ def _recover(*, sheet: Path, hosts: str, user: str, vip: str, as_of: str, confir
 
     moment = int(restore.moment(as_of, "as_of")) if as_of else 0
     recovery.recover(sheet, hosts.replace(",", " ").split(), user, vip, confirm, as_of=moment)
-
-
-COMMANDS = (_backup, _backups, _restore, _recover)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Callable
 from typing import Any, Literal
 
 import rich_click as click
@@ -13,6 +14,9 @@ from freehold.commands.parameters import Argument, Described, OneOf, Option, Som
 from freehold.controller.hints import MAKE
 from freehold.controller.progress import notes
 from freehold.errors import WrongValueError
+
+# The headings of `--help`.
+START, OPERATE, MAINTAIN, BACKUPS, DEVELOP = PANELS = ("Start", "Operate", "Maintain", "Backups", "Develop")
 
 
 class Command(RichCommand):
@@ -83,6 +87,18 @@ class Command(RichCommand):
         except WrongValueError as error:
             parameter = next(one for one in self.params if one.name == error.parameter)
             raise click.BadParameter(str(error), ctx, parameter) from None
+
+
+class Panel(list[Command]):
+    """The commands of one file, which `--help` lists under one heading."""
+
+    def __init__(self, heading: str) -> None:
+        super().__init__()
+        self.heading = heading
+
+    def command(self, name: str, **attributes: object) -> Callable[[Callable[..., object]], None]:
+        """Return a decorator that adds a function as a command."""
+        return lambda function: self.append(click.command(name, Command, panel=self.heading, **attributes)(function))
 
 
 class Commands(RichGroup):

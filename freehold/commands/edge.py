@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import rich_click as click
 
-from freehold.commands.command import Command
+from freehold.commands.command import OPERATE, Panel
 from freehold.commands.options import INVENTORY, JSON, MAX_LOG_LINES, SINCE
 from freehold.commands.parameters import Argument, OneOf, Option, Text
 
-PANEL = "Operate"
+COMMANDS = Panel(OPERATE)
 _ACTIONS = {"report": "Count the requests that the WAF blocked or would block, by service, field and rule."}
 _ACTION = Argument(
     ["action"],
@@ -39,7 +39,7 @@ _TAG = Option(
 )
 
 
-@click.command("waf", cls=Command, panel=PANEL, params=[_ACTION, SINCE, JSON, INVENTORY])
+@COMMANDS.command("waf", params=[_ACTION, SINCE, JSON, INVENTORY])
 def _waf(inventory: str, action: str, since: str, as_json: bool) -> None:
     """Show what the web application firewall blocked, or would have blocked."""
     from freehold.operations.edge import waf_report
@@ -47,7 +47,7 @@ def _waf(inventory: str, action: str, since: str, as_json: bool) -> None:
     waf_report.show(inventory, since, MAX_LOG_LINES, as_json=as_json)
 
 
-@click.command("bans", cls=Command, panel=PANEL, params=[_LIFT, JSON, INVENTORY])
+@COMMANDS.command("bans", params=[_LIFT, JSON, INVENTORY])
 def _bans(inventory: str, lift: str, as_json: bool) -> None:
     """List the addresses that the edge has banned, or lift a ban."""
     from freehold.operations.edge import bans
@@ -58,7 +58,7 @@ def _bans(inventory: str, lift: str, as_json: bool) -> None:
         bans.show(inventory, as_json=as_json)
 
 
-@click.command("purge", cls=Command, panel=PANEL, params=[_PATH, _TAG, INVENTORY])
+@COMMANDS.command("purge", params=[_PATH, _TAG, INVENTORY])
 def _purge(inventory: str, path: str, tag: str) -> None:
     """Remove responses from the cache of all edge hosts, by path or by tag."""
     from freehold.operations.edge import purge
@@ -66,6 +66,3 @@ def _purge(inventory: str, path: str, tag: str) -> None:
     if not (path or tag):
         raise click.UsageError("Give a path or a tag. The path /* removes everything.")
     purge.run(inventory, path, tag)
-
-
-COMMANDS = (_waf, _bans, _purge)

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 import rich_click as click
 
-from freehold.commands.command import Commands
+from freehold.commands.command import DEVELOP, Commands
 from freehold.commands.parameters import Argument
 
 if TYPE_CHECKING:
@@ -24,7 +24,7 @@ def _lab() -> Lab:
     return Lab(lab_name())
 
 
-@click.group("lab", cls=Commands, panel="Develop")
+@click.group("lab", cls=Commands, panel=DEVELOP)
 def lab() -> None:
     """Work on the machines of the lab: cut their power, for example."""
 

@@ -2,26 +2,16 @@
 
 from __future__ import annotations
 
-import rich_click as click
-
-from freehold.commands.command import Command
-from freehold.commands.options import INVENTORY
+from freehold.commands.command import MAINTAIN, Panel
+from freehold.commands.options import DOWNTIME, INVENTORY
 from freehold.commands.parameters import Argument, Number, Option
 from freehold.controller.hints import hint
 
-PANEL = "Maintain"
-DOWNTIME = Option(
-    ["--allow-downtime", "downtime"],
-    envvar="ALLOW_DOWNTIME",
-    is_flag=True,
-    help="Also stop a host whose work no other host can take over.",
-)
+COMMANDS = Panel(MAINTAIN)
 
 
-@click.command(
+@COMMANDS.command(
     "update",
-    cls=Command,
-    panel=PANEL,
     params=[
         Option(["--check"], envvar="CHECK", is_flag=True, help="Only show what waits."),
         Option(["--security"], envvar="SECURITY", is_flag=True, help="Install only security updates."),
@@ -53,10 +43,8 @@ def _update(
     update.update(inventory, update.Wishes(security, request, minutes, downtime), check=check)
 
 
-@click.command(
+@COMMANDS.command(
     "drain",
-    cls=Command,
-    panel=PANEL,
     params=[Argument(["host"], envvar="HOST", example="node1", help="Host to stop."), DOWNTIME, INVENTORY],
 )
 def _drain(inventory: str, host: str, downtime: bool) -> None:
@@ -67,7 +55,7 @@ def _drain(inventory: str, host: str, downtime: bool) -> None:
     print(f"{host} has no work. To bring it back, run: {hint('resume', inventory=inventory)}")
 
 
-@click.command("resume", cls=Command, panel=PANEL, params=[INVENTORY])
+@COMMANDS.command("resume", params=[INVENTORY])
 def _resume(inventory: str) -> None:
     """Bring a drained host back, and wait until it is in all its clusters."""
     from freehold.controller import playbooks
@@ -75,10 +63,8 @@ def _resume(inventory: str) -> None:
     playbooks.play(inventory, "update", variables={"drain": ""})
 
 
-@click.command(
+@COMMANDS.command(
     "replace-ca",
-    cls=Command,
-    panel=PANEL,
     params=[
         Option(["--pause"], envvar="PAUSE", is_flag=True, help="Stop when both authorities are trusted."),
         DOWNTIME,
@@ -95,10 +81,8 @@ def _replace_ca(inventory: str, pause: bool, downtime: bool) -> None:
     authority.replace(inventory, pause=pause, downtime=downtime)
 
 
-@click.command(
+@COMMANDS.command(
     "upgrade-postgres",
-    cls=Command,
-    panel=PANEL,
     params=[
         Option(["--check"], envvar="CHECK", is_flag=True, help="Only install the packages and try it on the schemas."),
         Option(
@@ -121,6 +105,3 @@ def _upgrade_postgres(inventory: str, check: bool, abandon: str) -> None:
 
     playbooks.play(inventory, "upgrade_postgres", variables={"trial": check, "abandon": abandon.strip()})
     print("No check has failed." if check else "The databases have the version in topology_postgres_version.")
-
-
-COMMANDS = (_update, _drain, _resume, _replace_ca, _upgrade_postgres)

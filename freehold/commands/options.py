@@ -49,4 +49,18 @@ SINCE = Option(
     example="15m",
     help="How far back to look.",
 )
+DOWNTIME = Option(
+    ["--allow-downtime", "downtime"],
+    envvar="ALLOW_DOWNTIME",
+    is_flag=True,
+    help="Also stop a host whose work no other host can take over.",
+)
+CONFIRM = Option(
+    ["--confirm"],
+    envvar="CONFIRM",
+    default="",
+    example="production",
+    is_usual=False,
+    help="Name of the environment, so that nothing is asked.",
+)
 MAX_LOG_LINES = 20000

@@ -2,16 +2,14 @@
 
 from __future__ import annotations
 
-import rich_click as click
-
 from freehold import paths
-from freehold.commands import maintenance as maintenance_commands
-from freehold.commands.command import Command
-from freehold.commands.options import INVENTORY
+from freehold.commands.command import START, Panel
+from freehold.commands.options import DOWNTIME, INVENTORY
 from freehold.commands.parameters import Argument, Number, OneOf, Option
 from freehold.controller.progress import notes
 from freehold.errors import WrongValueError
 
+COMMANDS = Panel(START)
 ACTIONS = {
     "set": "Give a service a secret. Type the value when asked, or pipe it in.",
     "list": "List the secrets of services and their versions, without values.",
@@ -22,10 +20,8 @@ ACTIONS = {
 }
 
 
-@click.command(
+@COMMANDS.command(
     "secrets",
-    cls=Command,
-    panel="Start",
     params=[
         Argument(
             ["action"],
@@ -70,7 +66,7 @@ ACTIONS = {
             is_usual=False,
             help="Code of the new recovery sheet, which `rotate` writes first if the backups have off-site storage.",
         ),
-        maintenance_commands.DOWNTIME,
+        DOWNTIME,
         INVENTORY,
     ],
 )
@@ -110,6 +106,3 @@ def _secrets(
         notes.print(f"{paths.short(file)}: {', '.join(made) + ' added' if made else 'complete'}", markup=False)
     else:
         print(secrets.for_vault(inventory), end="")
-
-
-COMMAND = _secrets

@@ -7,22 +7,19 @@ from pathlib import Path
 import rich_click as click
 from click.core import ParameterSource
 
-from freehold.commands import backup as backup_commands
-from freehold.commands.command import Command
-from freehold.commands.options import INVENTORY, JSON
+from freehold.commands.command import OPERATE, Panel
+from freehold.commands.options import CONFIRM, INVENTORY, JSON
 from freehold.commands.parameters import Argument, CommandLine, Option, Text
 from freehold.errors import WrongValueError
 from freehold.service_data import image_names
 
-PANEL = "Operate"
+COMMANDS = Panel(OPERATE)
 # The playbook checks the digest itself.
 IMAGE = Text("image", r"[A-Za-z0-9][\w.:/-]*(@sha256:\w+)?", f"be {image_names.FORMS}")
 
 
-@click.command(
+@COMMANDS.command(
     "shell",
-    cls=Command,
-    panel=PANEL,
     params=[
         Argument(["service"], envvar="SERVICE", example="hello", help="Service whose replica to enter."),
         Argument(
@@ -56,10 +53,8 @@ def _shell(inventory: str, service: str, host: str, words: tuple[str, ...]) -> i
     return remote.shell(inventory, service, host, words)
 
 
-@click.command(
+@COMMANDS.command(
     "run",
-    cls=Command,
-    panel=PANEL,
     params=[
         Argument(["service"], envvar="SERVICE", example="shop", help="Service whose image and settings to use."),
         Argument(
@@ -94,10 +89,8 @@ def _run(inventory: str, service: str, schedule: str, words: tuple[str, ...]) ->
     return remote.run(inventory, service, words, schedule)
 
 
-@click.command(
+@COMMANDS.command(
     "deploy",
-    cls=Command,
-    panel=PANEL,
     params=[
         Argument(
             ["service"], envvar="SERVICE", default="", example="hello", help="Service, or several that share the image."
@@ -161,10 +154,8 @@ def _deploy(
     return 0
 
 
-@click.command(
+@COMMANDS.command(
     "deploy-key",
-    cls=Command,
-    panel=PANEL,
     params=[
         Argument(["service"], envvar="SERVICE", example="hello", help="Service, or several that share the image."),
         Argument(
@@ -184,10 +175,8 @@ def _deploy_key(inventory: str, service: str, key: Path) -> None:
     print(deploy_keys.line(inventory, service, key))
 
 
-@click.command(
+@COMMANDS.command(
     "history",
-    cls=Command,
-    panel=PANEL,
     params=[
         Argument(["service"], envvar="SERVICE", default="", example="orders-api", help="Only this service."),
         JSON,
@@ -204,7 +193,7 @@ def _history(inventory: str, service: str, as_json: bool) -> None:
 _DATABASE_USER = Argument(["service"], envvar="SERVICE", example="shop", help="Service that needs postgres.")
 
 
-@click.command("psql", cls=Command, panel=PANEL, params=[_DATABASE_USER, INVENTORY])
+@COMMANDS.command("psql", params=[_DATABASE_USER, INVENTORY])
 def _psql(inventory: str, service: str) -> int:
     """Open psql in the database of a service, as its owner."""
     from freehold.operations.services import databases
@@ -212,10 +201,8 @@ def _psql(inventory: str, service: str) -> int:
     return databases.psql(inventory, service)
 
 
-@click.command(
+@COMMANDS.command(
     "import",
-    cls=Command,
-    panel=PANEL,
     params=[
         _DATABASE_USER,
         Argument(["file"], envvar="FILE", example="dump.sql", help="SQL or pg_dump's custom format, also with gzip."),
@@ -229,10 +216,8 @@ def _import(inventory: str, service: str, file: str) -> None:
     databases.load(inventory, service, Path(file))
 
 
-@click.command(
+@COMMANDS.command(
     "remove",
-    cls=Command,
-    panel=PANEL,
     params=[
         Argument(
             ["service"],
@@ -242,7 +227,7 @@ def _import(inventory: str, service: str, file: str) -> None:
             help="Service that you have removed from the inventory.",
         ),
         Option(["--delete-data"], envvar="DELETE_DATA", is_flag=True, help="Also delete its data, after asking."),
-        backup_commands.CONFIRM,
+        CONFIRM,
         INVENTORY,
     ],
 )
@@ -253,4 +238,12 @@ def _remove(inventory: str, service: str, delete_data: bool, confirm: str) -> No
     service_removal.remove(inventory, service, delete_data=delete_data, confirm=confirm)
 
 
-COMMANDS = (_shell, _run, _deploy, _deploy_key, _history, _psql, _import, _remove)
+@COMMANDS.command(
+    "bucket",
+    params=[Argument(["name"], envvar="BUCKET", example="pictures", help="Name of the bucket."), INVENTORY],
+)
+def _bucket(inventory: str, name: str) -> None:
+    """Print the address and key of a bucket, as variables for the `aws` command and for boto3."""
+    from freehold.operations.services import buckets
+
+    buckets.show(inventory, name)

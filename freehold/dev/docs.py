@@ -8,6 +8,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+import rich_click as click
+
 from freehold import __version__, paths
 from freehold.controller import specs
 from freehold.dev import command_docs, needs_docs, network_docs, variable_docs
@@ -55,19 +57,19 @@ def _default(option: dict[str, Any]) -> str:
     return f"`{text}`" if text else "empty"
 
 
-def outdated() -> dict[Path, str]:
+def outdated(program: click.Group) -> dict[Path, str]:
     """Return the outdated pages, each with the text that it should have."""
     wanted = {role.path / "README.md": readme(role) for role in specs.roles()}
-    wanted |= {reference.PAGE: reference.page() for reference in (command_docs, network_docs, variable_docs)}
-    wanted[command_docs.MAKE_PAGE] = command_docs.page(command_docs.MAKE_PAGE)
+    wanted |= {reference.PAGE: reference.page() for reference in (network_docs, variable_docs)}
+    wanted |= command_docs.pages(program)
     wanted |= needs_docs.files()
     wanted[GALAXY] = re.sub(r"(?m)^version: .*", f"version: {__version__}", GALAXY.read_text())
     return {path: text for path, text in wanted.items() if not path.exists() or path.read_text() != text}
 
 
-def write() -> list[Path]:
+def write(program: click.Group) -> list[Path]:
     """Write the pages that are outdated and return their paths."""
-    changed = outdated()
+    changed = outdated(program)
     for path, text in changed.items():
         path.write_text(text)
     return list(changed)

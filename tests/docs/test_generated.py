@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from freehold import cli
 from freehold.controller import specs
 from freehold.dev import docs, variable_docs
 from freehold.errors import UserError
@@ -14,7 +15,7 @@ from freehold.errors import UserError
 
 def test_generated_pages_are_current() -> None:
     """`make docs` would change nothing."""
-    assert [str(path) for path in docs.outdated()] == [], "run `make docs` and commit what it wrote"
+    assert [str(path) for path in docs.outdated(cli.freehold)] == [], "run `make docs` and commit what it wrote"
 
 
 def test_every_variable_is_listed_once() -> None:

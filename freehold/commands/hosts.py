@@ -1,0 +1,36 @@
+"""The commands that work on hosts."""
+
+from __future__ import annotations
+
+from freehold.commands.command import OPERATE, Panel
+from freehold.commands.options import INVENTORY
+from freehold.commands.parameters import Argument
+
+COMMANDS = Panel(OPERATE)
+
+
+@COMMANDS.command(
+    "ssh",
+    params=[
+        Argument(["host"], envvar="HOST", example="node1", help="Host to log in to."),
+        Argument(["words"], nargs=-1, metavar="[COMMAND]...", help="Command to run there instead of a shell."),
+        INVENTORY,
+    ],
+)
+def _ssh(inventory: str, host: str, words: tuple[str, ...]) -> None:
+    """Log in to a host, or run a command there.
+
+    Put options of that command behind `--`. The exit status is the command's, or 255 if the host does not answer.
+    """
+    from freehold.operations.services import remote
+
+    remote.log_in(inventory, host, words)
+
+
+@COMMANDS.command("autoscale", params=[INVENTORY])
+def _autoscale(inventory: str) -> None:
+    """Add and remove app hosts and read replicas with the load, until you press Ctrl-C."""
+    from freehold.controller import playbooks
+    from freehold.operations.platform import host_autoscaler
+
+    host_autoscaler.follow(inventory, playbooks.state_folder(inventory))

@@ -1,0 +1,83 @@
+"""The commands that show the status and the logs."""
+
+from __future__ import annotations
+
+import rich_click as click
+
+from freehold.commands.command import OPERATE, Panel
+from freehold.commands.options import HOST_NAME, INVENTORY, JSON, MAX_LOG_LINES, SINCE
+from freehold.commands.parameters import Argument, Number, Option, Text
+
+COMMANDS = Panel(OPERATE)
+SERVICE_NAME = Text("name", r"[A-Za-z0-9@._-]*", "contain only letters, digits and @ . _ -")
+
+
+@COMMANDS.command(
+    "status",
+    params=[
+        Argument(
+            ["service"],
+            envvar="SERVICE",
+            type=SERVICE_NAME,
+            default="",
+            example="shop",
+            is_usual=False,
+            help="Show only this service: its image, its replicas and what it needs.",
+        ),
+        Option(["--go-live", "checklist"], envvar="GO_LIVE", is_flag=True, help="Check whether it is ready for users."),
+        JSON,
+        INVENTORY,
+    ],
+)
+def _status(inventory: str, service: str, checklist: bool, as_json: bool) -> int:
+    """Show hosts, versions, leaders, alerts and waiting updates.
+
+    The exit status is 1 if something is wrong, and 3 if no host answers.
+    """
+    from freehold.operations.monitoring import go_live, service_status, status
+
+    if checklist and service:
+        raise click.UsageError("--go-live checks the whole platform. Leave out the service.")
+    if checklist:
+        return go_live.show(inventory, as_json=as_json)
+    if service:
+        return service_status.show(inventory, service, as_json=as_json)
+    return status.show(inventory, as_json=as_json)
+
+
+@COMMANDS.command(
+    "logs",
+    params=[
+        Argument(
+            ["service"],
+            envvar="SERVICE",
+            type=SERVICE_NAME,
+            default="",
+            example="orders-api",
+            help="Only lines of this service or systemd unit.",
+        ),
+        SINCE,
+        Option(["--text"], envvar="TEXT", default="", example="timeout", help="Only lines that contain this text."),
+        Option(["--host"], envvar="HOST", type=HOST_NAME, default="", example="node1", help="Only lines of this host."),
+        Option(
+            ["--lines"],
+            envvar="LINES",
+            type=Number(1, MAX_LOG_LINES, whole=True),
+            default=100,
+            show_default=True,
+            example="500",
+            help=f"Number of lines, the newest ones. At most {MAX_LOG_LINES}.",
+        ),
+        INVENTORY,
+    ],
+)
+def _logs(*, inventory: str, service: str, host: str, since: str, text: str, lines: int) -> None:
+    """Show logs of all hosts.
+
+    Give at least a service, a host or a text.
+    """
+    from freehold.operations.monitoring import logs
+
+    if not (service or host or text):
+        raise click.UsageError("Give a service, a host or a text.")
+    logs.show(inventory, logs.Wanted(service, host, since, text, lines))

@@ -1,0 +1,106 @@
+"""The commands that build, check and remove the platform."""
+
+from __future__ import annotations
+
+import os
+
+from freehold.commands import secrets
+from freehold.commands.command import START, Panel
+from freehold.commands.options import INVENTORY
+from freehold.commands.parameters import OneOf, Option
+
+COMMANDS = Panel(START)
+
+
+def _layouts() -> dict[str, str]:
+    from freehold.lab import layouts
+
+    return layouts.LAYOUTS
+
+
+@COMMANDS.command(
+    "up",
+    params=[
+        Option(
+            ["--layout"],
+            envvar="LAYOUT",
+            type=OneOf("layout", _layouts),
+            default="",
+            example="nine",
+            help="Hosts of a new lab. The default is three.",
+        ),
+        INVENTORY,
+    ],
+)
+def _up(inventory: str, layout: str) -> None:
+    """Build the whole system, test it, and print how to use it.
+
+    After an interruption, run it again: it continues where it stopped.
+    """
+    from freehold.lab import layouts
+    from freehold.operations.platform import up
+
+    if layout:
+        os.environ[layouts.VARIABLE] = layout
+    up.up(inventory)
+
+
+@COMMANDS.command("prepare", params=[INVENTORY])
+def _prepare(inventory: str) -> None:
+    """Create the secrets of a lab, build the service image and download the programs that hosts get.
+
+    Also checks the inventory. Connects to no host.
+    """
+    from freehold.operations.platform import up
+
+    up.prepare(inventory)
+
+
+COMMANDS += secrets.COMMANDS
+
+
+@COMMANDS.command("validate", params=[INVENTORY])
+def _validate(inventory: str) -> None:
+    """Check an inventory without connecting to a host."""
+    from freehold.operations.platform import converge
+
+    converge.validate(inventory)
+
+
+@COMMANDS.command("preflight", params=[INVENTORY])
+def _preflight(inventory: str) -> None:
+    """Check whether the hosts fit the inventory, without changing them."""
+    from freehold.controller import playbooks
+
+    playbooks.play(inventory, "preflight")
+
+
+@COMMANDS.command("converge", params=[INVENTORY])
+def _converge(inventory: str) -> None:
+    """Apply the inventory to all hosts.
+
+    Runs the playbooks validate.yml and site.yml, and deploy.yml for each service whose tag you have changed.
+    """
+    from freehold.operations.platform import converge
+
+    converge.converge(inventory)
+
+
+@COMMANDS.command("down", params=[INVENTORY])
+def _down(inventory: str) -> None:
+    """Remove the lab with its data.
+
+    Hosts of other inventories are not removed.
+    """
+    from freehold.operations.platform import removal
+
+    removal.remove_lab(inventory)
+
+
+@COMMANDS.command("clean", params=[INVENTORY])
+def _clean(inventory: str) -> None:
+    """Remove the lab and the caches, unless another lab uses them."""
+    from freehold.operations.platform import removal
+
+    removal.remove_lab(inventory)
+    removal.remove_caches()

@@ -1,0 +1,49 @@
+"""The commands of the sample shop."""
+
+from __future__ import annotations
+
+from freehold.commands.command import OPERATE, Panel
+from freehold.commands.options import INVENTORY
+from freehold.commands.parameters import Argument, CommandLine, Option
+
+COMMANDS = Panel(OPERATE)
+
+
+@COMMANDS.command(
+    "orders",
+    params=[
+        Argument(
+            ["words"],
+            envvar="RUN",
+            type=CommandLine(),
+            nargs=-1,
+            metavar="[COMMAND]...",
+            example="dead-letters list",
+            help="Command of the service. The default, check, looks for lost and duplicate orders.",
+        ),
+        Option(
+            ["--host"],
+            envvar="HOST",
+            default="",
+            example="node1",
+            help="App host to use. The default is the first one that answers.",
+        ),
+        INVENTORY,
+    ],
+)
+def _orders(inventory: str, host: str, words: tuple[str, ...]) -> int:
+    """Run a command of the order service, the sample shop, in one of its containers.
+
+    Put options of that command behind `--`. The exit status is the command's.
+    """
+    from freehold.operations.services import remote
+
+    return remote.orders(inventory, host, words or ("check",))
+
+
+@COMMANDS.command("token", params=[INVENTORY])
+def _token(inventory: str) -> None:
+    """Print an access token that can place orders for five minutes."""
+    from freehold.sample import token
+
+    print(token.access_token(inventory))

@@ -1,0 +1,153 @@
+"""The commands for developing Freehold. They exist only in a clone."""
+
+from __future__ import annotations
+
+import rich_click as click
+
+from freehold import paths
+from freehold.commands.command import DEVELOP, Panel
+from freehold.commands.options import ANY_INVENTORY, INVENTORY
+from freehold.commands.parameters import Argument, Number, OneOf, Option, SomeOf
+
+COMMANDS = Panel(DEVELOP)
+
+
+def _roles() -> list[str]:
+    return sorted(path.parts[-4] for path in paths.ROLES.glob("*/molecule/default/verify.yml"))
+
+
+def _tiers() -> dict[str, str]:
+    from freehold.dev import testing
+
+    return {name: str(tier.__doc__).partition("\n")[0] for name, tier in (testing.TIERS | testing.SLOW).items()}
+
+
+def _parts() -> dict[str, str]:
+    from freehold.dev import suites
+
+    return {name: part.text for name, part in suites.PARTS.items()}
+
+
+def _drills() -> dict[str, str]:
+    from freehold.dev import drills
+
+    return drills.described()
+
+
+@COMMANDS.command(
+    "test",
+    works_on="clone",
+    params=[
+        Argument(
+            ["tiers"],
+            nargs=-1,
+            type=OneOf("tier", _tiers),
+            example="roles",
+            help="Tiers to run. The default is all but vm.",
+        ),
+        Option(
+            ["--role"], envvar="ROLE", type=OneOf("name", _roles), default="", example="etcd", help="Only this role."
+        ),
+        ANY_INVENTORY,
+    ],
+)
+def _test(tiers: tuple[str, ...], role: str) -> int:
+    """Run the tests for every change, in four tiers."""
+    from freehold.dev import testing
+
+    return 0 if testing.run(tiers or testing.TIERS, role) else 1
+
+
+@COMMANDS.command(
+    "bench",
+    works_on="clone",
+    params=[
+        Option(["--quick"], envvar="QUICK", is_flag=True, help="Measure one rate, with one reference."),
+        Option(
+            ["--rate"],
+            envvar="RATE",
+            type=Number(1, 2000, whole=True),
+            help="Measure only this rate, in requests a second. Default: search the highest, or 50 in a quick run.",
+        ),
+        Option(
+            ["--runs"],
+            envvar="RUNS",
+            type=Number(1, 20, whole=True),
+            default=1,
+            help="Repeat the load at the goal's rate, or at the given one, and count the runs that pass.",
+        ),
+        Option(["--publish"], envvar="PUBLISH", is_flag=True, help="Write the result and its chart into the README."),
+        INVENTORY,
+    ],
+)
+def _bench(inventory: str, quick: bool, rate: int | None, runs: int, publish: bool) -> int:
+    """Find the highest rate with fast responses, and show the effect of overload and the CPU time per request.
+
+    The requests include orders, so use it on a lab.
+    """
+    from freehold.dev import testing
+
+    flags = [flag for flag, is_set in (("--quick", quick), ("--publish", publish)) if is_set]
+    return testing.bench(inventory, f"--rate={rate or 0}", f"--runs={runs}", *flags)
+
+
+@COMMANDS.command(
+    "drill",
+    works_on="clone",
+    params=[
+        Argument(["name"], envvar="NAME", type=OneOf("drill", _drills), example="update", help="Drill to run."),
+        INVENTORY,
+    ],
+)
+def _drill(inventory: str, name: str) -> int:
+    """Do planned work on a running lab during 100 requests a second, and fail if one of them does.
+
+    It also fails if their 99th percentile reaches 250 ms. A slow machine gets fewer requests. The results are in
+    build/drills.json.
+    """
+    from freehold.dev import drills
+
+    return drills.run(inventory, name)
+
+
+@COMMANDS.command(
+    "test-full",
+    works_on="clone",
+    params=[
+        Option(
+            ["--part"],
+            envvar="PART",
+            type=SomeOf("parts", _parts),
+            default="",
+            example="hosts,stores",
+            help="Only these parts.",
+        ),
+        ANY_INVENTORY,
+    ],
+)
+def _test_full(part: list[str]) -> int:
+    """Run the longer tests, part by part."""
+    from freehold.dev import suites
+
+    return 0 if suites.run(part or suites.PARTS) else 1
+
+
+@COMMANDS.command("docs", works_on="clone", params=[ANY_INVENTORY])
+def _docs() -> None:
+    """Write the READMEs of the roles from their argument specs, and the reference of commands."""
+    from freehold.dev import docs
+
+    context = click.get_current_context()
+    program = context and context.find_root().command
+    assert isinstance(program, click.Group)
+    for path in docs.write(program):
+        print(paths.short(path))
+
+
+@COMMANDS.command("dashboards", works_on="clone", params=[ANY_INVENTORY])
+def _dashboards() -> None:
+    """Build the dashboards, and the rules, alerts and table of the service levels."""
+    from dashboards import making
+
+    for path in making.write():
+        print(paths.short(path))
