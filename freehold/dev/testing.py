@@ -90,6 +90,7 @@ def lint(current: Phase) -> Result:
         # It has Ansible check the syntax of every playbook.
         Check("ansible-lint", [sys.executable, "-m", "tests.lint_ansible", "--offline", "--nocolor"]),
         Check("mypy", ["mypy", "--scripts-are-modules", *sources]),
+        Check("import layers", ["lint-imports", "--no-cache"]),
         Check("ruff check", ["ruff", "check", *python, *scripts]),
         Check("ruff format", ["ruff", "format", "--check", *python, *scripts]),
         Check("yamllint", ["yamllint", "--strict", *tracked("*.yml", "*.yaml", ".yamllint", ".ansible-lint")]),
