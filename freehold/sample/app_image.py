@@ -33,8 +33,8 @@ from freehold.lab import Lab, LabError, lab_name
 from freehold.lab.debian import APT_OPTIONS, DPKG_OPTIONS, SUITE, apt_sources
 from freehold.lab.machine import run
 from freehold.locks import locked
+from freehold.sample.shop import IMAGE as NAME
 
-NAME = "orders"
 USER_ID = 10001
 PYTHON = "3.13"
 GLIBC_MINOR = 41

@@ -17,6 +17,7 @@ from freehold.errors import UserError, WrongValueError
 from freehold.operations.backup import backups, recovery_sheet
 from freehold.operations.backup.recovery_sheet import Sheet
 from freehold.operations.security import rotation
+from freehold.sample import shop
 
 ROOT = paths.HOME
 NAME = "production"
@@ -29,7 +30,7 @@ def test_each_secret_is_replaced_or_has_a_reason_to_stay() -> None:
 
 def test_the_command_and_the_roles_keep_further_keys_in_the_same_secrets() -> None:
     others = specs.read(paths.ROLES / specs.SAMPLE).defaults["sample_shop_application"]["other_keys"]
-    assert {key: template.split("'")[1] for key, template in others.items()} == rotation.OTHERS
+    assert {key: template.split("'")[1] for key, template in others.items()} == shop.OTHERS
 
 
 @pytest.mark.parametrize(
@@ -118,7 +119,7 @@ def test_an_interrupted_rotation_continues_and_a_second_one_keeps_the_keys_of_st
     for key, earlier in rotation.EARLIER.items():
         assert third[earlier] == [second[key], first[key]]
     for key in ("orders_field_key", "orders_hmac_key"):
-        assert third[rotation.OTHERS[key]].split() == [second[key], first[key]]
+        assert third[shop.OTHERS[key]].split() == [second[key], first[key]]
     assert (inventory / "vault.yml").read_bytes().startswith(b"$ANSIBLE_VAULT")
 
 

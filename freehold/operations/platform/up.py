@@ -28,7 +28,7 @@ from freehold.errors import UserError
 from freehold.lab import Lab, lab_name
 from freehold.operations.deploys import changed_images
 from freehold.operations.platform import converge, site_name
-from freehold.sample.shop import ORDER_SERVICES, RECEIPTS
+from freehold.sample import shop
 
 # A new Prometheus needs some time until it has evaluated its rules.
 HEALTHY_SECONDS = 300
@@ -64,13 +64,13 @@ class Run:
         """Return whether the inventory runs the sample shop."""
         services = next(iter(playbooks.variables(self.inventory, "app", "services").values()))["services"]
         # The inventory is validated later, with better messages.
-        return any(isinstance(service, dict) and service.get("name") in ORDER_SERVICES for service in services or [])
+        return any(isinstance(one, dict) and one.get("name") in shop.ORDER_SERVICES for one in services or [])
 
     @cached_property
     def shop_services(self) -> list[str]:
         """Return the services that run the shop's image."""
         found = next(iter(playbooks.variables(self.inventory, "app[0]", "topology_services").values()))
-        return [one["name"] for one in found["topology_services"] if one["name"] in (*ORDER_SERVICES, RECEIPTS)]
+        return [one["name"] for one in found["topology_services"] if one["name"] in shop.SERVICES]
 
     @property
     def deploys_shop(self) -> bool:
@@ -187,8 +187,8 @@ def _deploy(run: Run, current: Phase) -> None:
     if _images(run, "deployed") == built:
         current.text = "nothing new"
         return
-    services = {"service": ",".join(run.shop_services), "image": built["orders"]}
-    services["archive"] = str(run.state / "artifacts" / "orders.tar")
+    services = {"service": ",".join(run.shop_services), "image": built[shop.IMAGE]}
+    services["archive"] = str(run.state / "artifacts" / f"{shop.IMAGE}.tar")
     playbooks.run("deploy", run.inventory, current, run.log("deploy"), "-e", json.dumps(services))
     deployed.write_text(json.dumps(built) + "\n")
 
@@ -310,10 +310,10 @@ def order_command(inventory: str, authority: Path) -> str:
     # Started by another make, make would print its folder, too.
     token = hint("token", inventory=inventory).replace("make ", "make -s ")
     return (
-        f"curl {direct}{trusted}{found['topology_url']}/v1/orders"
+        f"curl {direct}{trusted}{found['topology_url']}{shop.ORDER_PATH}"
         ' -H "Idempotency-Key: $(cat /proc/sys/kernel/random/uuid)" -H "Authorization: Bearer '
         f'$({token})"'
-        """ -H "Content-Type: application/json" -d '{"lines": [{"sku": "SMOKE-1", "quantity": 1}]}'"""
+        f' -H "Content-Type: application/json" -d {shlex.quote(shop.ORDER)}'
     )
 
 

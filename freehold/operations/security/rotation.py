@@ -21,7 +21,7 @@ from freehold.locks import locked
 from freehold.operations.backup import backups, recovery_sheet
 from freehold.operations.backup.recovery_sheet import Sheet
 from freehold.operations.deploys import changed_images
-from freehold.sample.shop import ORDER_SERVICES, RECEIPTS
+from freehold.sample import shop
 
 VARIABLE = "topology_rotation"
 # Keycloak generates its signing keys itself. The vault has only their name, and a new one makes the role replace them.
@@ -40,26 +40,17 @@ SPARE = (
     "etcd_replicas_password",
     "keycloak_database_password",
     "needs_secret",
-    "orders_database_password",
-    "orders_rabbitmq_password",
+    *shop.SPARE,
     "patroni_etcd_password",
 )
 # The server accepts two passwords.
 BOTH = (
-    "orders_valkey_password",
+    *shop.BOTH,
     "swift_secret",
     "valkey_admin_password",
     "valkey_monitor_password",
     "valkey_node_password",
 )
-# The sample shop accepts further keys, one per line.
-OTHERS = {
-    "orders_field_key": "orders_field_keys_other",
-    "orders_hmac_key": "orders_hmac_key_previous",
-    "orders_oidc_client_secret": "orders_oidc_client_secret_other",
-}
-# Stored data and order IDs need the old keys for good. This one is only a login.
-TEMPORARY = "orders_oidc_client_secret_other"
 PASSPHRASE = "backup_passphrase"  # noqa: S105  (the name of a variable)
 # Lists of earlier values, the newest first. A database that is restored to an earlier time has an earlier secret of
 # Keycloak, and the key of existing backups comes from the first passphrase. OpenBao decrypts with all its secrets.
@@ -77,7 +68,7 @@ AT_ONCE = (
     "keycloak_smoke_secret",
     "oauth2_proxy_client_secret",
     "oauth2_proxy_cookie_secret",
-    "orders_owner_database_password",
+    *shop.AT_ONCE,
     "patroni_replication_password",
     "patroni_rewind_password",
     "rabbitmq_admin_password",
@@ -86,7 +77,7 @@ AT_ONCE = (
 )
 WAYS = {
     name: way
-    for way, names in {"spare": SPARE, "both": BOTH, "others": OTHERS, "at once": AT_ONCE}.items()
+    for way, names in {"spare": SPARE, "both": BOTH, "others": shop.OTHERS, "at once": AT_ONCE}.items()
     for name in names
 }
 KEPT = {
@@ -110,15 +101,15 @@ def _new_keys() -> dict[str, object]:
 def changes(step: str, values: Mapping[str, Any], plan: Mapping[str, Mapping[str, str]]) -> dict[str, object]:
     """Return what changes in a vault with these values before a step. `plan` has `old`, `new` and `way` by secret."""
     if step == "forget":
-        return {VARIABLE: {"step": step}} | ({TEMPORARY: None} if TEMPORARY in values else {})
+        return {VARIABLE: {"step": step}} | ({shop.TEMPORARY: None} if shop.TEMPORARY in values else {})
     found: dict[str, object] = {VARIABLE: {"step": step, "secrets": plan}}
     for name, one in plan.items():
         is_new = step == "switch" or one["way"] in ("spare", "at once")
         used, other = (one["new"], one["old"]) if is_new else (one["old"], one["new"])
         found[name] = used
-        if name in OTHERS:
-            earlier = [key for key in _lines(values.get(OTHERS[name], "")) if key not in (used.strip(), other.strip())]
-            found[OTHERS[name]] = "\n".join([other, *earlier])
+        if others := shop.OTHERS.get(name):
+            earlier = [key for key in _lines(values.get(others, "")) if key not in (used.strip(), other.strip())]
+            found[others] = "\n".join([other, *earlier])
         if name in EARLIER and step == "accept":
             found[EARLIER[name]] = [other, *values.get(EARLIER[name], [])]
     return found
@@ -126,7 +117,7 @@ def changes(step: str, values: Mapping[str, Any], plan: Mapping[str, Mapping[str
 
 def _plan(inventory: str, vault: Vault) -> tuple[dict[str, dict[str, str]], dict[str, str]]:
     """Return the secrets to replace, and why each of the others stays."""
-    names = (*WAYS, *KEPT, *OTHERS.values(), *EARLIER.values(), "topology_services")
+    names = (*WAYS, *KEPT, *shop.OTHERS.values(), *EARLIER.values(), "topology_services")
     hosts = list(playbooks.variables(inventory, "all", *names).values())
     services = hosts[0]["topology_services"]
     new, plan = secrets.made_up(), {}
@@ -142,9 +133,9 @@ def _plan(inventory: str, vault: Vault) -> tuple[dict[str, dict[str, str]], dict
         if not any(host[name] for host in hosts):
             continue
         one = {"old": str(hosts[0][name]), "new": new[name], "way": way}
-        if not (is_in_vault(name) and is_in_vault((OTHERS | EARLIER).get(name, name))):
+        if not (is_in_vault(name) and is_in_vault((shop.OTHERS | EARLIER).get(name, name))):
             kept[name] = f"its value is not written in {paths.short(vault.file)}"
-        elif own := [user for user in users if user not in (*ORDER_SERVICES, RECEIPTS)]:
+        elif own := [user for user in users if user not in shop.SERVICES]:
             kept[name] = f"your service {own[0]} uses it"
         elif way == "spare" and users and not _logs_in_as_spare(inventory, services, name, one):
             kept[name] = f"your settings of {users[0]} have a fixed user name"
