@@ -5,10 +5,8 @@ from __future__ import annotations
 import getpass
 import os
 import shlex
-import subprocess
 
-from freehold.controller import playbooks
-from freehold.errors import NoAnswerError
+from freehold.controller import playbooks, ssh
 
 TAG = "freehold-audit"
 
@@ -25,8 +23,5 @@ def record(inventory: str, event: str) -> None:
         NoAnswerError: no host has the line.
     """
     write = shlex.join(["sudo", "logger", "--tag", TAG, f"{TAG} {event} by={operator()}"])
-    for ssh, *login in playbooks.log_ins(inventory, "all").values():
-        command = [ssh, "-n", "-o", "ConnectTimeout=10", *login, write]
-        if not subprocess.run(command, capture_output=True, check=False).returncode:
-            return
-    raise NoAnswerError("No host answers over SSH, so none can record this. `freehold status` shows the hosts.")
+    if all(ssh.ask(log_in, write).returncode for log_in in playbooks.log_ins(inventory, "all").values()):
+        raise ssh.no_answer("No host answers over SSH, so none can record this.")

@@ -19,6 +19,7 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
+from freehold.controller import ssh
 from freehold.controller.shared_state import SharedState, authorities
 
 # A host frees its lock after this long without a line from the controller.
@@ -26,7 +27,7 @@ SILENCE_SECONDS, BEAT_SECONDS = 60, 5
 # The previous playbook of this controller needs a moment to free its locks.
 QUIET_SECONDS = 3
 ANSWER_SECONDS, POLL_SECONDS = 20, 0.1
-# ssh takes the first value of an option. A shared connection would end with Ansible's.
+# A shared connection would end with Ansible's.
 OPTIONS = ("BatchMode=yes", "ControlPath=none", "ConnectTimeout=5", "ServerAliveInterval=5", "ServerAliveCountMax=3")
 MARK = "freehold-turn"
 OUTDATED = (
@@ -81,12 +82,11 @@ class Lock:
     async def take(self) -> None:
         """Try once. If another playbook holds the lock, `other` names it."""
         await self.free()
-        program, *words = self._order.log_ins[self.host]
         remote = shlex.join(["sudo", "-n", "bash", "-c", ON_HOST, MARK, self._order.holder, self._order.ca_file])
-        options = [word for option in OPTIONS for word in ("-o", option)]
+        command = ssh.command(ssh.with_options(self._order.log_ins[self.host], forced=OPTIONS), remote, "-T")
         pipe, same = asyncio.subprocess.PIPE, asyncio.subprocess.STDOUT
         self._session = await asyncio.create_subprocess_exec(
-            program, "-T", *options, *words, remote, stdin=pipe, stdout=pipe, stderr=same, limit=1 << 24
+            *command, stdin=pipe, stdout=pipe, stderr=same, limit=1 << 24
         )
         state, rest = await self._answer()
         self.other = (rest or "another playbook") if state == "held" else ""

@@ -15,7 +15,7 @@ from typing import Any
 import yaml
 
 from freehold import paths
-from freehold.controller import secrets, ssh_command, state_folders
+from freehold.controller import secrets, ssh, state_folders
 from freehold.controller.progress import CommandError, Phase, phase
 from freehold.errors import UserError, WrongValueError
 from freehold.lab import Lab, lab_name
@@ -245,8 +245,8 @@ def answers(inventory: str, hosts: str, name: str, *arguments: str) -> dict[str,
 
 def log_ins(inventory: str, hosts: str) -> dict[str, list[str]]:
     """Return for each host the command that logs in to it, as Ansible does; the last word is the address."""
-    found = variables(inventory, hosts, *ssh_command.VARIABLES)
-    return {host: ssh_command.of(host, found[host]) for host in sorted(found)}
+    found = variables(inventory, hosts, *ssh.VARIABLES)
+    return {host: ssh.log_in(host, found[host]) for host in sorted(found)}
 
 
 def _answers(inventory: str, hosts: str, command: list[str]) -> dict[str, dict[str, Any]]:

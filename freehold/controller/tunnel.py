@@ -12,6 +12,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
+from freehold.controller import ssh
 from freehold.errors import NoAnswerError
 
 # The hosts' SSH servers forward connections only to other SSH servers. So this program on the host carries them.
@@ -54,16 +55,17 @@ def to(log_in: Sequence[str], address: str, port: int, *, as_proxy: bool = False
     Raises:
         NoAnswerError: the login fails.
     """
-    program, *options, host = log_in
     with tempfile.TemporaryDirectory() as folder, tempfile.TemporaryFile() as errors:
-        # One login for all connections. ssh takes the first value of an option.
-        ssh = [program, "-T", "-o", "BatchMode=yes", "-o", "ControlMaster=auto"]
-        ssh += ["-o", f'ControlPath="{Path(folder, "ssh")}"', "-o", f"ControlPersist={LINGER_SECONDS}", *options]
-        ssh += ["-o", "ConnectTimeout=20", "-o", "ServerAliveInterval=15"]
-        if subprocess.call([*ssh, "-n", host, "true"], stdout=errors, stderr=errors):
+        # One login for all connections.
+        control = ("ControlMaster=auto", f'ControlPath="{Path(folder, "ssh")}"', f"ControlPersist={LINGER_SECONDS}")
+        shared = ssh.with_options(
+            log_in, forced=("BatchMode=yes", *control), defaults=("ConnectTimeout=20", "ServerAliveInterval=15")
+        )
+        *program, host = shared
+        if subprocess.call(ssh.command(shared, "true", "-T", "-n"), stdout=errors, stderr=errors):
             errors.seek(0)
             raise NoAnswerError(f"The SSH login to {host} failed: {errors.read().decode(errors='replace').strip()}")
-        relay = [*ssh, host, shlex.join(["python3", "-I", "-c", RELAY, address, str(port)])]
+        relay = ssh.command(shared, shlex.join(["python3", "-I", "-c", RELAY, address, str(port)]), "-T")
 
         class Connection(socketserver.BaseRequestHandler):
             def handle(self) -> None:
@@ -79,4 +81,4 @@ def to(log_in: Sequence[str], address: str, port: int, *, as_proxy: bool = False
                 yield f"127.0.0.1:{server.server_address[1]}"
             finally:
                 server.shutdown()
-                subprocess.call([*ssh, "-O", "exit", host], stderr=errors)
+                subprocess.call([*program, "-O", "exit", host], stderr=errors)

@@ -14,7 +14,7 @@ from pathlib import Path
 import yaml
 
 from freehold import artifacts
-from freehold.controller import playbooks, secrets, ssh_command
+from freehold.controller import playbooks, secrets, ssh
 from freehold.lab import Lab, lab_name
 from freehold.sample.token import request as request_token
 
@@ -65,8 +65,7 @@ class Site:
 
     def ask(self, host: str, command: str, stdin: str = "", seconds: float = SSH_SECONDS) -> str:
         """Return what a command printed on a host; raises HostError with its words."""
-        ssh, *login = self.log_ins[host]
-        full = [ssh, "-o", "BatchMode=yes", "-o", "ConnectTimeout=10", *login, command]
+        full = ssh.command(ssh.with_options(self.log_ins[host], forced=("BatchMode=yes", ssh.CONNECT_TIMEOUT)), command)
         for _ in range(LOG_IN_TRIES):
             try:
                 result = subprocess.run(full, input=stdin, capture_output=True, text=True, check=False, timeout=seconds)
@@ -125,7 +124,7 @@ def load() -> Site:
     inventory = os.environ.get("FREEHOLD_INVENTORY", "lab")
     lab = Lab(lab_name())
     names = ("address", "topology_vip", "topology_url", "topology_state_dir", "topology_issuer", "group_names")
-    found = playbooks.variables(inventory, "all", *names, *ssh_command.VARIABLES)
+    found = playbooks.variables(inventory, "all", *names, *ssh.VARIABLES)
     groups: dict[str, list[str]] = {}
     for host, values in sorted(found.items()):
         for group in values["group_names"]:
@@ -139,7 +138,7 @@ def load() -> Site:
         issuer=first["topology_issuer"],
         addresses={host: values["address"] for host, values in found.items()},
         inventory=inventory,
-        log_ins={host: ssh_command.of(host, found[host]) for host in sorted(found)},
+        log_ins={host: ssh.log_in(host, found[host]) for host in sorted(found)},
         groups=groups,
     )
 

@@ -15,14 +15,13 @@ from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
-from ansible.plugins.loader import connection_loader
 from ansible.utils.display import Display
+from ansible_collections.freehold.platform.plugins.plugin_utils.ssh_log_in import log_in
 
-from ansible import constants, context
+from ansible import context
 from ansible.plugins.action import ActionBase
 
 sys.path.insert(0, PACKAGES := str(Path(__file__).resolve().parents[3]))
-from freehold.controller import ssh_command
 from freehold.controller.cluster_lock import Order
 
 DOCUMENTATION = r"""
@@ -42,7 +41,6 @@ options:
   ca_file: {description: File with the authorities that a host trusts., type: str, required: true}
   new_authority: {description: Whether to continue without the hosts' authority., type: bool, default: false}
 """
-KEY_CHECKING = ("ansible_host_key_checking", "ansible_ssh_host_key_checking")
 
 
 class ActionModule(ActionBase):
@@ -67,7 +65,7 @@ class ActionModule(ActionBase):
         process = playbook.pid if playbook and playbook.pid else os.getpid()
         name = Path(context.CLIARGS["args"][0]).name
         order = Order(
-            log_ins={host: _log_in(host, (task_vars or {})["hostvars"][host]) for host in arguments["hosts"]},
+            log_ins={host: log_in(host, (task_vars or {})["hostvars"][host]) for host in arguments["hosts"]},
             holder=f"{name} of {getpass.getuser()} on {socket.gethostname()} (process {process})",
             playbook=process,
             folder=os.path.normpath(arguments["folder"]),
@@ -80,28 +78,6 @@ class ActionModule(ActionBase):
         if taken:
             Display().display(f"Updated from the hosts: {', '.join(taken)}", color="yellow", stderr=True)
         return result | {"changed": False, "taken": taken}
-
-
-def _log_in(host: str, variables: Any) -> list[str]:  # noqa: ANN401
-    """Return the command that logs in to a host, with the options that Ansible's own connection would have."""
-    ssh = connection_loader.get("ssh", class_only=True)
-    found = {name: variables[name] for name in (*ssh_command.VARIABLES, *KEY_CHECKING) if name in variables}
-
-    def option(name: str) -> Any:  # noqa: ANN401
-        return constants.config.get_config_value(
-            name, plugin_type="connection", plugin_name=ssh._load_name, variables=found
-        )
-
-    usual = {
-        "ansible_user": context.CLIARGS.get("remote_user") or option("remote_user"),
-        "ansible_port": option("port"),
-        "ansible_private_key_file": option("private_key_file"),
-        **{f"ansible_{name}": option(name) for name in ("ssh_args", "ssh_common_args", "ssh_extra_args")},
-    }
-    program, *words = ssh_command.of(
-        host, {name: str((usual | found).get(name) or "") for name in ssh_command.VARIABLES}
-    )
-    return [program, *([] if option("host_key_checking") else ["-o", "StrictHostKeyChecking=no"]), *words]
 
 
 def _start(order: Order) -> list[str]:

@@ -8,41 +8,18 @@ from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import Any
 
-from ansible.plugins.loader import connection_loader
 from ansible.template import Templar
-
-from ansible import constants
+from ansible_collections.freehold.platform.plugins.plugin_utils import ssh_log_in
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
-from freehold.controller import registries, ssh_command
-
-# Ansible's configuration, environment and command line can also set these, by the names of the plugin's options.
-OPTIONS = {
-    "ansible_port": "port",
-    "ansible_private_key_file": "private_key_file",
-    "ansible_user": "remote_user",
-    "ansible_ssh_args": "ssh_args",
-    "ansible_ssh_common_args": "ssh_common_args",
-    "ansible_ssh_extra_args": "ssh_extra_args",
-}
-
-
-def _configured(option: str) -> Any:  # noqa: ANN401
-    plugin = connection_loader.get("ssh", class_only=True)
-    return constants.config.get_config_value(option, plugin_type="connection", plugin_name=plugin._load_name)
+from freehold.controller import registries
 
 
 def _log_in(templar: Templar, task_vars: dict[str, Any], host: str) -> list[str]:
     own = task_vars["hostvars"].raw_get(host)
     # The host's variables may use those of roles, which `hostvars` lacks.
     evaluate = templar.copy_with_new_env(available_variables=ChainMap(own, task_vars)).template
-    found = {
-        name: str((evaluate(own[name]) if name in own else name in OPTIONS and _configured(OPTIONS[name])) or "")
-        for name in ssh_command.VARIABLES
-    }
-    if not _configured("host_key_checking"):
-        found["ansible_ssh_extra_args"] += " -o StrictHostKeyChecking=no"
-    return ssh_command.of(host, found)
+    return ssh_log_in.log_in(host, {name: evaluate(own[name]) for name in ssh_log_in.VARIABLES if name in own})
 
 
 def authority(templar: Templar, task_vars: dict[str, Any]) -> Path:

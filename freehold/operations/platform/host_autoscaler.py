@@ -10,10 +10,8 @@ from __future__ import annotations
 import fcntl
 import json
 import math
-import subprocess
 import time
 from collections.abc import Iterable, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -21,7 +19,7 @@ from typing import Any
 import boto3
 from botocore.exceptions import BotoCoreError, ClientError
 
-from freehold.controller import playbooks
+from freehold.controller import playbooks, ssh
 from freehold.controller.fleet import ARRIVING, LEAVING, LOST, PRESENT, Fleet, FleetHost
 from freehold.controller.hints import hint
 from freehold.controller.progress import CommandError, console, phase
@@ -39,7 +37,6 @@ PAUSE_SECONDS, LONGEST_PAUSE_SECONDS = 60, 1800
 # A declared host that recovers keeps its replacement for this long, because it may fail again.
 RETURN_SECONDS = 300
 SSH_OPTIONS = ("BatchMode=yes", "ConnectTimeout=3", "ServerAliveInterval=2", "ControlMaster=auto", "ControlPersist=60")
-NOT_REACHED = 255  # as ssh ends where it could not log in
 REASON_LENGTH = 200
 
 
@@ -233,9 +230,9 @@ class Follower:
         """Return for each host an SSH command that keeps its connection open; the last word is the address."""
         path = Path(control_path(f"{self.state.name}-follow"))
         path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-        options = [word for option in (*SSH_OPTIONS, f"ControlPath={path}") for word in ("-o", option)]
+        options = (*SSH_OPTIONS, f"ControlPath={path}")
         found = playbooks.log_ins(self.inventory, hosts)
-        return {host: [*command[:-1], *options, command[-1]] for host, command in found.items()}
+        return {host: ssh.with_options(log_in, defaults=options) for host, log_in in found.items()}
 
     def begin(self) -> None:
         """Say what is followed."""
@@ -295,11 +292,9 @@ class Follower:
         try:
             if host not in self._reach:
                 self._reach |= self._commands(host)
-            command = self._reach[host]
-            done = subprocess.run([*command, "true"], capture_output=True, check=False, timeout=ANSWER_SECONDS)
-        except (subprocess.TimeoutExpired, playbooks.InventoryError):
+        except playbooks.InventoryError:
             return False
-        reached = done.returncode != NOT_REACHED
+        reached = ssh.ask(self._reach[host], "true", seconds=ANSWER_SECONDS).returncode != ssh.NOT_REACHED
         self._say(
             host, f"{host} has no metrics but accepts SSH logins, so it does not count as dead" if reached else ""
         )
@@ -368,14 +363,13 @@ class Follower:
     def _ask(self) -> Wanted | None:
         """Return what the active autoscaler says, None where none does."""
         for host, command in list(self._log_ins.items()):
-            asked = [*command, f"curl -sS --max-time 2 http://127.0.0.1:{self._port}/hosts"]
-            try:
-                printed = subprocess.run(
-                    asked, capture_output=True, text=True, check=True, timeout=ANSWER_SECONDS, stdin=subprocess.DEVNULL
-                ).stdout
-                wanted = Wanted.read(json.loads(printed), self.tier.name)
-            except subprocess.SubprocessError:
+            asked = ssh.ask(
+                command, f"curl -sS --max-time 2 http://127.0.0.1:{self._port}/hosts", seconds=ANSWER_SECONDS
+            )
+            if asked.returncode:
                 continue
+            try:
+                wanted = Wanted.read(json.loads(asked.stdout), self.tier.name)
             except (AttributeError, KeyError, TypeError, ValueError) as error:
                 self._say(host, f"the autoscaler on {host} sent an invalid response: {error!r}")
                 continue
@@ -395,16 +389,7 @@ class Follower:
         """Say it here, and in the journal of an ops host, where all other decisions stand."""
         console.print(f"{time.strftime('%H:%M:%S')} {text}", markup=False, highlight=False, soft_wrap=True)
         for command in list(self._log_ins.values())[:1]:
-            line = f"make autoscale: {' '.join(text.split())}"
-            with suppress(subprocess.TimeoutExpired):
-                subprocess.run(
-                    [*command, "logger"],
-                    input=line,
-                    capture_output=True,
-                    text=True,
-                    check=False,
-                    timeout=ANSWER_SECONDS,
-                )
+            ssh.ask(command, "logger", f"make autoscale: {' '.join(text.split())}", seconds=ANSWER_SECONDS)
 
 
 def follow(inventory: str, state: Path) -> None:

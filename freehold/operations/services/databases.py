@@ -16,8 +16,8 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from freehold.controller import playbooks
-from freehold.errors import NoAnswerError, UserError, WrongValueError
+from freehold.controller import playbooks, ssh
+from freehold.errors import UserError, WrongValueError
 
 USERS = (
     "{{ topology_needs.database_users"
@@ -77,14 +77,13 @@ class Database:
     def command(self, program: str, *arguments: str, terminal: bool = False) -> list[str]:
         """Return a command that runs one of PostgreSQL's clients. It works once."""
         variable = 'PGPASSWORD="{}"\n'.format(re.sub(r'["\\]', r"\\\g<0>", self.password))
-        for ssh, *login in playbooks.log_ins(self.inventory, "postgres").values():
-            leave = [ssh, "-o", "ConnectTimeout=10", *login, shlex.join(["sudo", "sh", "-c", LEAVE_LOGIN])]
-            left = subprocess.run(leave, input=variable, capture_output=True, text=True, check=False)
+        for log_in in playbooks.log_ins(self.inventory, "postgres").values():
+            left = ssh.ask(log_in, shlex.join(["sudo", "sh", "-c", LEAVE_LOGIN]), variable)
             if not left.returncode:
                 client = [program, f"--username={self.owner}", f"--dbname={self.name}", *arguments]
                 remote = shlex.join(["sudo", "sh", "-c", RUN_CLIENT, left.stdout.split()[-1], *client])
-                return [ssh, *["-t"] * terminal, *login, remote]
-        raise NoAnswerError("No host answers as the PostgreSQL primary. `freehold status` shows the hosts.")
+                return ssh.command(log_in, remote, *["-t"] * terminal)
+        raise ssh.no_answer("No host answers as the PostgreSQL primary.")
 
 
 def psql(inventory: str, service: str) -> int:

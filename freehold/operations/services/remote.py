@@ -5,16 +5,14 @@ from __future__ import annotations
 import os
 import re
 import shlex
-import subprocess
 import sys
 from typing import NoReturn
 
-from freehold.controller import playbooks
+from freehold.controller import playbooks, ssh
 from freehold.controller.progress import notes
 from freehold.errors import NoAnswerError, UserError, WrongValueError
 from freehold.sample.shop import WORKER
 
-NOT_REACHED = 255  # as ssh ends if it cannot log in
 JOBS = "/usr/local/lib/freehold/replicas/jobs.py"
 ANY_SHELL = ("sh", "-c", "command -v bash >/dev/null && exec bash || exec sh")
 
@@ -51,19 +49,17 @@ def shell(inventory: str, service: str, host: str, words: tuple[str, ...]) -> in
         NoAnswerError: no host answers.
     """
     command, running, answered = _command(words) or ANY_SHELL, set[str](), False
-    for ssh, *login in (_log_ins(inventory, host) if host else playbooks.log_ins(inventory, "app")).values():
-        ask = [ssh, "-n", "-o", "ConnectTimeout=10", *login, "sudo podman ps --format '{{.Names}}'"]
-        listed = subprocess.run(ask, capture_output=True, text=True, check=False)
-        answered |= listed.returncode != NOT_REACHED
+    for login in (_log_ins(inventory, host) if host else playbooks.log_ins(inventory, "app")).values():
+        listed = ssh.ask(login, "sudo podman ps --format '{{.Names}}'")
+        answered |= listed.returncode != ssh.NOT_REACHED
         replicas = {found[1]: found[0] for found in re.finditer(r"^(\S+)-[1-9]$", listed.stdout, re.MULTILINE)}
         if service in replicas:
             is_person = sys.stdin.isatty() and sys.stdout.isatty()
             enter = ["sudo", "podman", "exec", "--interactive", *["--tty"] * is_person, "--", replicas[service]]
-            remote = shlex.join([*enter, *command])
-            return subprocess.run([ssh, *["-t"] * is_person, *login, remote], check=False).returncode
+            return ssh.attach(login, shlex.join([*enter, *command]), terminal=is_person)
         running |= replicas.keys()
     if not answered:
-        raise NoAnswerError("No host answers over SSH. `freehold status` shows the hosts.")
+        raise ssh.no_answer()
     raise UserError(f"No replica of {service} runs. These services run: {', '.join(sorted(running)) or 'none'}.")
 
 
@@ -77,15 +73,14 @@ def run(inventory: str, service: str, words: tuple[str, ...], schedule: str) -> 
     group, answered = playbooks.service(inventory, service)["hosts"], False
     file = shlex.quote(f"/etc/freehold/services/{service}/owner.json")
     is_ready = f"sudo test -e {file} -a ! -e /var/lib/freehold/update-unfinished"
-    for ssh, *login in playbooks.log_ins(inventory, group).values():
+    for login in playbooks.log_ins(inventory, group).values():
         # A command whose connection breaks may have done its work, so it is never tried on a second host.
-        ask = [ssh, "-n", "-o", "ConnectTimeout=10", *login, is_ready]
-        if not (status := subprocess.run(ask, capture_output=True, check=False).returncode):
-            terminal = ["-t"] * (sys.stdin.isatty() and sys.stdout.isatty())
-            return subprocess.run([ssh, *terminal, *login, shlex.join(["sudo", JOBS, *job])], check=False).returncode
-        answered |= status != NOT_REACHED
+        if not (status := ssh.ask(login, is_ready).returncode):
+            is_person = sys.stdin.isatty() and sys.stdout.isatty()
+            return ssh.attach(login, shlex.join(["sudo", JOBS, *job]), terminal=is_person)
+        answered |= status != ssh.NOT_REACHED
     if not answered:
-        raise NoAnswerError("No host answers over SSH. `freehold status` shows the hosts.")
+        raise ssh.no_answer()
     raise UserError(f"The hosts do not have {service} yet, or are drained. Run `freehold converge` first.")
 
 
@@ -96,10 +91,9 @@ def orders(inventory: str, host: str, words: tuple[str, ...]) -> int:
     """
     command = shlex.join(_command(words))
     commands = _log_ins(inventory, host) if host else playbooks.log_ins(inventory, "app")
-    for name, log_in_command in commands.items():
-        remote = f"sudo podman exec --interactive {WORKER} orders {command}"
-        status = subprocess.run([*log_in_command, remote], check=False).returncode
-        if status != NOT_REACHED:
+    for name, login in commands.items():
+        status = ssh.attach(login, f"sudo podman exec --interactive {WORKER} orders {command}")
+        if status != ssh.NOT_REACHED:
             return status
         notes.print(f"{name} does not answer over SSH.", markup=False)
     raise NoAnswerError("The command did not run.")
