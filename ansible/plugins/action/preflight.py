@@ -4,23 +4,21 @@ from __future__ import annotations
 
 import itertools
 import re
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 from typing import Any, ClassVar
 
-from ansible._internal._templating._engine import TemplateEngine, TemplateOptions
-from ansible._internal._templating._lazy_containers import _AnsibleLazyTemplateMixin
-from ansible._internal._templating._utils import TemplateContext
 from ansible.errors import AnsibleActionFail, AnsibleTemplateError
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.parsing.dataloader import DataLoader
-from ansible.utils.collection_loader._collection_finder import _get_collection_role_path
 from ansible.utils.vars import load_extra_vars
 
 from ansible import constants
 from ansible.plugins.action import ActionBase
+from freehold.ansible_compat.internals import collection_role_folder, inventory_of
+from freehold.ansible_compat.templates import CachingEngine, TemplateEngine
 
 DOCUMENTATION = r"""
 module: preflight
@@ -89,7 +87,7 @@ class ActionModule(ActionBase):
         if "roles" in self._task.args:
             failures = self._check_roles(task_vars)
         else:
-            templar = _Memory(self._loader, task_vars)
+            templar = CachingEngine(self._loader, task_vars)
             failures = _failed_rules(self._task.args.get("rules"), templar)
             self._warn(failures, templar)
         if failures:
@@ -101,7 +99,9 @@ class ActionModule(ActionBase):
     def _variables_of(self, host: str) -> dict[str, Any]:
         """Return the variables that this task would have on another host."""
         manager, play = self._task.get_variable_manager(), self._task.get_play()
-        variables: dict[str, Any] = manager.get_vars(play=play, host=manager._inventory.get_host(host), task=self._task)
+        variables: dict[str, Any] = manager.get_vars(
+            play=play, host=inventory_of(manager).get_host(host), task=self._task
+        )
         return variables
 
     def _check_roles(self, task_vars: dict[str, Any]) -> list[str]:
@@ -109,10 +109,10 @@ class ActionModule(ActionBase):
         if not self._hostvars:
             hosts = task_vars["hostvars"]
             self._hostvars.update(
-                {host: _Memory(self._loader, hosts.raw_get(host)).available_variables for host in hosts}
+                {host: CachingEngine(self._loader, hosts.raw_get(host)).available_variables for host in hosts}
             )
         task_vars = task_vars | {"hostvars": self._hostvars}
-        templar = _Memory(self._loader, task_vars)
+        templar = CachingEngine(self._loader, task_vars)
         # Of a playbook in a collection, these are its collection.
         collections = tuple(self._task.collections or ())
         roles = [_read_role(self._loader, name, collections) for name in templar.template(self._task.args["roles"])]
@@ -123,7 +123,7 @@ class ActionModule(ActionBase):
             **templar.resolve_to_container(self._task.args.get("variables", {})),
             **load_extra_vars(self._loader),
         }
-        templar = _Memory(self._loader, variables)
+        templar = CachingEngine(self._loader, variables)
         options = _merged(role.options for role in roles)
         failures = []
         for role in roles:
@@ -135,7 +135,7 @@ class ActionModule(ActionBase):
         self._warn(failures, templar)
         return failures
 
-    def _warn(self, failures: list[str], templar: _Memory) -> None:
+    def _warn(self, failures: list[str], templar: CachingEngine) -> None:
         """Print the warnings, unless a rule has failed."""
         for warning in [] if failures else _failed_rules(self._task.args.get("warnings", []), templar):
             self._display.warning(warning)
@@ -209,8 +209,8 @@ class _Role:
 @cache
 def _read_role(loader: DataLoader, name: str, collections: tuple[str, ...]) -> _Role:
     """Return a role without its tasks. Ansible looks for it in the same order."""
-    found = _get_collection_role_path(name, collections)
-    folders = [Path(found[1])] if found else [Path(folder) / name for folder in constants.DEFAULT_ROLES_PATH]
+    found = collection_role_folder(name, collections)
+    folders = [found] if found else [Path(folder) / name for folder in constants.DEFAULT_ROLES_PATH]
     folder = next((folder for folder in folders if folder.is_dir()), None)
     if folder is None:
         known = ", ".join([*collections, *constants.DEFAULT_ROLES_PATH])
@@ -232,38 +232,3 @@ def _read_role(loader: DataLoader, name: str, collections: tuple[str, ...]) -> _
         vars=_merged([*(role.vars for role in needed), read("vars/main.yml")]),
         options=next(iter(entry_points.values()), {}).get("options", {}),
     )
-
-
-class _Memory(TemplateEngine):
-    """Computes each variable once. Ansible's own engine computes it each time that a template uses it."""
-
-    _compiled: ClassVar[dict[tuple[str, str, TemplateOptions], object]] = {}
-
-    def __init__(self, loader: DataLoader, variables: dict[str, Any]) -> None:
-        """Take the variables with their templates."""
-        super().__init__(loader=loader)
-        with TemplateContext(template_value="", templar=self, options=TemplateOptions.DEFAULT):
-            # This kind of dictionary replaces a template with its result.
-            self.available_variables = _AnsibleLazyTemplateMixin._try_create(variables)
-
-    def __deepcopy__(self, memo: object) -> _Memory:
-        """Return the engine itself, because a copy would contain all variables.
-
-        Some tests and Ansible's check of types copy lists, and a list refers to its engine.
-        """
-        return self
-
-    def _compile_template(self, template: str, options: TemplateOptions) -> object:
-        return self._compile(super()._compile_template, template, options)
-
-    def _compile_expression(self, expression: str, options: TemplateOptions) -> object:
-        return self._compile(super()._compile_expression, expression, options)
-
-    def _compile(
-        self, compiler: Callable[[str, TemplateOptions], object], text: str, options: TemplateOptions
-    ) -> object:
-        """Compile a template once for all hosts."""
-        key = (compiler.__name__, text, options)
-        if key not in self._compiled:
-            self._compiled[key] = compiler(text, options)
-        return self._compiled[key]

@@ -15,6 +15,7 @@ from ansible.template import Templar
 
 from ansible import context
 from ansible.plugins.callback import CallbackBase
+from freehold.ansible_compat.internals import inventory_of
 
 DOCUMENTATION = r"""
 name: one_at_a_time
@@ -70,14 +71,14 @@ class CallbackModule(CallbackBase):
         if self._file is not None or name not in CHANGING or context.CLIARGS.get("check"):
             return
         manager = play.get_variable_manager()
-        hosts = manager._inventory.get_hosts()
+        hosts = inventory_of(manager).get_hosts()
         variables = manager.get_vars(play=play, host=hosts[0]) if hosts else {}
         if "topology_state_dir" in variables:
             folder = Templar(play.get_loader(), variables).template(variables["topology_state_dir"])
             started = Path(context.CLIARGS["args"][0]).name
             if self._open(Path(str(folder)) / "locks" / "playbook", started, wait=wait):
                 # The other playbook may have added or removed hosts.
-                manager._inventory.refresh_inventory()
+                inventory_of(manager).refresh_inventory()
 
     def _open(self, path: Path, name: str, *, wait: bool) -> bool:
         """Take the lock, and return whether another playbook had it."""

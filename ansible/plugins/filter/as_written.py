@@ -9,7 +9,8 @@ from pathlib import Path
 from typing import Any
 
 import yaml
-from ansible._internal._datatag._tags import Origin
+
+from freehold.ansible_compat.internals import origin_of
 
 
 def as_written(settings: Mapping[str, object]) -> dict[str, str]:
@@ -19,7 +20,7 @@ def as_written(settings: Mapping[str, object]) -> dict[str, str]:
 
 def _text(name: str, value: object) -> str:
     # Ansible notes the place of each number, but not that of true, false or null. These follow their key.
-    for origin, index in ((Origin.get_tag(value), 0), (Origin.get_tag(name), 1)):
+    for origin, index in ((origin_of(value), 0), (origin_of(name), 1)):
         if origin and origin.path and (events := _events(origin.path).get((origin.line_num, origin.col_num))):
             event = events[index]
             if isinstance(event, yaml.ScalarEvent) and not event.style and yaml.safe_load(event.value) == value:

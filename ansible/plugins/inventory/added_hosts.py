@@ -9,7 +9,7 @@ from typing import Any
 from ansible.plugins.inventory import BaseInventoryPlugin
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
-from freehold.ansible_compat.deepcopy_patch import share_texts
+from freehold.ansible_compat.deepcopy_patch import share_strings
 from freehold.controller.fleet import Fleet
 
 DOCUMENTATION = r"""
@@ -45,7 +45,7 @@ class InventoryModule(BaseInventoryPlugin):
     def parse(self, inventory: Any, loader: Any, path: str, cache: bool = True) -> None:  # noqa: ANN401
         """Read the added hosts."""
         super().parse(inventory, loader, path, cache)
-        share_texts()
+        share_strings()
         self._read_config_data(path)
         here = Path(path).resolve().parent
         folder = self.get_option("folder") or f"../../.state/{here.name}"

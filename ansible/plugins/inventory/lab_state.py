@@ -15,7 +15,7 @@ from ansible.plugins.inventory import BaseInventoryPlugin
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 from freehold import paths
-from freehold.ansible_compat.deepcopy_patch import share_texts
+from freehold.ansible_compat.deepcopy_patch import share_strings
 from freehold.controller.fleet import Fleet
 from freehold.controller.state_folders import lab_of
 from freehold.lab import ssh
@@ -61,7 +61,7 @@ class InventoryModule(BaseInventoryPlugin):
     def parse(self, inventory: Any, loader: Any, path: str, cache: bool = True) -> None:  # noqa: ANN401
         """Read the state folder that is set in the file, or that of the lab in FREEHOLD_LAB or of this project."""
         super().parse(inventory, loader, path, cache)
-        share_texts()
+        share_strings()
         self._read_config_data(path)
         folder = Path(path).resolve().parent
         # For tasks that work on the lab. Ansible may have been started in another folder than the project's.

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from ansible.plugins.lookup import LookupBase
+from freehold.ansible_compat.internals import vault_passwords
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 from freehold.controller import controller_state
@@ -18,5 +19,5 @@ class LookupModule(LookupBase):
     def run(self, terms: list[Any], variables: object = None, **_: object) -> list[str]:
         """Return the text."""
         inventory, state, passphrase = map(str, terms)
-        passwords = [secret.bytes for _, secret in self._loader._vault.secrets]
+        passwords = vault_passwords(self._loader)
         return [controller_state.encrypt(controller_state.collect(Path(inventory), Path(state), passwords), passphrase)]

@@ -19,12 +19,10 @@ from hashlib import blake2b
 from types import CodeType
 from typing import Any
 
+from ansible._internal._templating import _jinja_bits
 from ansible.plugins.loader import filter_loader, test_loader
-from ansible.release import __version__
 from jinja2.environment import TemplateExpression
 
-# This uses internals of Ansible. Other versions work without it.
-KNOWN_VERSION = "2.19."
 # The settings of Jinja that change how it compiles a text.
 SYNTAX = (
     *(f"{kind}_{side}_string" for kind in ("block", "variable", "comment") for side in ("start", "end")),
@@ -64,14 +62,14 @@ class Reports:
             yield marshal.loads(data)  # noqa: S302  (from this playbook's own processes)
 
 
-class SharedWork:
+class TemplateCache:
     """The compiled templates, filters and tests of one playbook."""
 
     def __init__(self) -> None:
         self._reports = Reports()
         self._code: dict[bytes, CodeType] = {}
         self._main = os.getpid()
-        if __version__.startswith(KNOWN_VERSION) and os.environ.get("FREEHOLD_SHARED_WORK") != "0":
+        if os.environ.get("FREEHOLD_SHARED_WORK") != "0":
             self._share_templates()
             for kind in LOADERS:
                 self._share_plugins(kind)
@@ -115,8 +113,6 @@ class SharedWork:
         loader.get, loader._clear_caches = shared, forget
 
     def _share_templates(self) -> None:
-        from ansible._internal._templating import _jinja_bits  # noqa: PLC0415  (only the known version has it)
-
         environment = _jinja_bits.AnsibleEnvironment
         compile_text, compile_expression = environment.compile, environment.compile_expression
 
@@ -154,4 +150,4 @@ def _digest(data: bytes) -> bytes:
 
 
 # One for a process, by however many names the strategy is loaded.
-SHARED = SharedWork()
+CACHE = TemplateCache()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import importlib
 import json
 import os
 import subprocess
@@ -11,7 +12,6 @@ import pytest
 
 from freehold import paths
 from freehold.controller import playbooks
-from tests.support import plugins
 
 # Counts how often Jinja compiles a text with the word `counted`, in any process.
 COUNTER = """
@@ -132,7 +132,7 @@ def test_copies_of_a_file_share_only_its_texts(tmp_path: Path, inventory: str, s
 def test_a_report_that_was_cut_off_is_never_read(monkeypatch: pytest.MonkeyPatch) -> None:
     """As on a full disk. The reports after it must not complete it."""
     monkeypatch.setenv("FREEHOLD_SHARED_WORK", "0")
-    module = plugins.load("plugin_utils/shared_work")
+    module = importlib.import_module("freehold.ansible_compat.template_cache")  # it patches Ansible unless it is off
     reports, write = module.Reports(), os.write
     reports.write(("first", 1))
     with monkeypatch.context() as full:
@@ -141,5 +141,5 @@ def test_a_report_that_was_cut_off_is_never_read(monkeypatch: pytest.MonkeyPatch
     reports.write(("third", 3))
     assert list(reports.unread()) == [("first", 1)]
     assert list(reports.unread()) == []
-    for opened in (reports, module.SHARED._reports):
+    for opened in (reports, module.CACHE._reports):
         opened._file.close()
