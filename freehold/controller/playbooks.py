@@ -5,29 +5,19 @@ from __future__ import annotations
 import json
 import locale
 import os
-import re
 import subprocess
 from collections.abc import Mapping
-from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-import yaml
-
 from freehold import paths
 from freehold.controller import secrets, ssh, state_folders
+from freehold.controller.events import CALLBACK, MARK, Events, HostRecap
 from freehold.controller.progress import CommandError, Phase, phase
 from freehold.errors import UserError, WrongValueError
 from freehold.lab import Lab, lab_name
 
-TASK = re.compile(r"^(?:TASK|RUNNING HANDLER) \[(.*)\] \**$")
-# The heading above comes only with a task's first result. This line comes at its start, also if it is then skipped.
-STARTED = re.compile(r"^ \[started (?:TASK|HANDLER): (.*) on \S+\]$")
-FAILURE = re.compile(r"^(?:fatal|failed): \[([^]]+?)(?: -> ([^](]+)[^]]*)?\].*=> ?(.*)$")
-RECAP = re.compile(r"^(\S+) +: ok=(\d+) +changed=(\d+) +unreachable=(\d+) +failed=(\d+) +skipped=(\d+)")
-# Lines about other playbooks and operators, and the warnings of validate.yml and preflight.yml.
-NOTICES = ("Waiting for ", "Updated from the hosts", "Not locked ", "[WARNING]: Memory ", "[WARNING]: Alerts ")
-# The output that these patterns expect, whatever the user's environment asks for.
+# Logs look the same, whatever the user's environment asks for.
 PLAIN_OUTPUT = {
     "ANSIBLE_FORCE_COLOR": "0",
     "ANSIBLE_NOCOLOR": "1",
@@ -42,66 +32,6 @@ class InventoryError(UserError):
 
 class NoHostError(InventoryError):
     """The inventory has no such host or group."""
-
-
-@dataclass(frozen=True)
-class HostRecap:
-    """What a playbook did on a host, as Ansible counts it."""
-
-    ok: int
-    changed: int
-    unreachable: int
-    failed: int
-    skipped: int
-
-    @property
-    def tasks(self) -> int:
-        """Return how many tasks the host saw, whatever became of them."""
-        return self.ok + self.failed + self.skipped
-
-
-@dataclass
-class _Output:
-    """Follows what ansible-playbook prints: tasks, failures with their hosts, the recap."""
-
-    phase: Phase
-    tasks: int = 0
-    hosts: dict[str, HostRecap] = field(default_factory=dict)
-    failures: dict[str, list[str]] = field(default_factory=dict)
-    _task: str = ""
-    _host: str = ""
-    _block: list[str] = field(default_factory=list)
-
-    def __call__(self, line: str) -> None:
-        """Take one line."""
-        started = STARTED.match(line)
-        if self._host and (started or not line.startswith(" ")):
-            self._end_of_failure()
-        if started:
-            self.phase.text = started[1]
-        elif task := TASK.match(line):
-            self.tasks, self._task = self.tasks + 1, task[1]
-            self.phase.step(task[1])
-        elif failure := FAILURE.match(line):
-            host, delegate, text = failure.groups()
-            self._host, self._block = host if delegate in (None, "localhost") else delegate, [text]
-        elif recap := RECAP.match(line):
-            self.hosts[recap[1]] = HostRecap(*(int(number) for number in recap.groups()[1:]))
-        elif self._host:
-            self._block.append(line)
-        elif line.startswith(NOTICES):
-            self.phase.announce(line.strip())
-
-    def _end_of_failure(self) -> None:
-        result = yaml.safe_load("\n".join(self._block)) or {}
-        parts = [str(result.get(key, "")).strip() for key in ("msg", "stderr")] if isinstance(result, dict) else []
-        text = "\n".join(part for part in parts if part) or "\n".join(self._block)
-        self.failures.setdefault(f"{self._task}\n{text}", []).append(self._host)
-        self._host = ""
-
-    def summary(self) -> str:
-        """Return each failure once, with its task and the hosts that it befell."""
-        return "\n\n".join(f"{', '.join(hosts)}: {text}" for text, hosts in self.failures.items())
 
 
 def environment(**changes: str) -> dict[str, str]:
@@ -145,19 +75,19 @@ def run(
     variant = "-".join(a for a in arguments if "{" not in a).replace("/", "_")[-40:]
     file = paths.cache_folder() / "tasks" / f"{name}.{variant}"
     phase.done, phase.total = 0, int(file.read_text()) if file.exists() else 0
-    output = _Output(phase)
+    events = Events(phase)
     command = ["ansible-playbook", "-i", f"inventories/{inventory}", *arguments, playbook(name)]
-    env = environment(**(env or {})) | {"ANSIBLE_SHOW_PER_HOST_START": "1"}
+    env = environment(**(env or {})) | {"ANSIBLE_STDOUT_CALLBACK": CALLBACK}
     try:
-        phase.run(command, log, env=env, cwd=paths.project(), on_line=output, unlogged=STARTED)
+        phase.run(command, log, env=env, cwd=paths.project(), on_line=events.read, unlogged=MARK)
     except CommandError as error:
-        raise CommandError(error.command, error.command_status, error.log, output.summary()) from None
+        raise CommandError(error.command, error.command_status, error.log, events.summary()) from None
     file.parent.mkdir(parents=True, exist_ok=True)
-    file.write_text(str(output.tasks))
-    phase.total, phase.text = 0, f"tasks on {len(output.hosts)} hosts"
+    file.write_text(str(events.tasks))
+    phase.total, phase.text = 0, f"tasks on {len(events.hosts)} hosts"
     if name == "validate" and (warning := state_folders.warning(paths.inventory(inventory))):
         phase.announce(warning)
-    return output.hosts
+    return events.hosts
 
 
 def play(inventory: str, name: str, *, variables: Mapping[str, object] | None = None) -> dict[str, HostRecap]:

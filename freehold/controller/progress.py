@@ -5,7 +5,6 @@ A long command shows its phases with their time, a bar where there is a count, p
 
 from __future__ import annotations
 
-import re
 import subprocess
 import threading
 import time
@@ -97,9 +96,9 @@ class Phase:
         env: Mapping[str, str] | None = None,
         cwd: Path | None = None,
         on_line: Callable[[str], None] | None = None,
-        unlogged: re.Pattern[str] | None = None,
+        unlogged: str = "",
     ) -> None:
-        """Run a command. Each line of its output goes to `on_line`, and to a log file unless it matches `unlogged`.
+        """Run a command. Each line of its output goes to `on_line`, and to the log unless it starts with `unlogged`.
 
         Raises CommandError where it fails, and SystemExit if this phase or all of them are to end.
         """
@@ -125,7 +124,7 @@ class Phase:
                 process.terminate()
             try:
                 for line in process.stdout:
-                    if not (unlogged and unlogged.match(line)):
+                    if not (unlogged and line.startswith(unlogged)):
                         file.write(line)
                         file.flush()
                     if on_line:

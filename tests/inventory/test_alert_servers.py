@@ -11,6 +11,8 @@ from typing import Any
 import pytest
 
 from freehold.controller import playbooks
+from freehold.controller.events import CALLBACK, Events
+from freehold.controller.progress import Phase
 from tests.inventory.conftest import ROOT, Inventory, run_playbook
 from tests.support import plugins
 
@@ -53,13 +55,20 @@ def test_a_running_platform_is_not_refused(inventory: Inventory, given: dict[str
     assert "Alerts" not in failures["ops1"][0]
 
 
-def test_a_host_that_is_not_refused_gets_a_warning(inventory: Inventory, given: dict[str, Any]) -> None:
+def test_a_host_that_is_not_refused_gets_a_warning(
+    inventory: Inventory, given: dict[str, Any], capsys: pytest.CaptureFixture[str]
+) -> None:
     """The command line shows it."""
     fitting = json.dumps(given | {"__base_rules": [], "__preflight_fits": []})
     command = ["ansible-playbook", "-i", str(inventory.write()), "--limit", "ops1", "-e", fitting, PLAYBOOK]
-    env = playbooks.environment(ANSIBLE_STRATEGY="linear", FREEHOLD_LAB="inventory-test")
+    env = playbooks.environment(
+        ANSIBLE_STRATEGY="linear", FREEHOLD_LAB="inventory-test", ANSIBLE_STDOUT_CALLBACK=CALLBACK
+    )
     done = subprocess.run(command, capture_output=True, text=True, check=True, env=env, cwd=ROOT)
-    (shown,) = (line for line in done.stderr.splitlines() if line.startswith(playbooks.NOTICES))
+    events = Events(Phase("preflight"))
+    for line in done.stdout.split("\n"):
+        events.read(line)
+    (shown,) = capsys.readouterr().err.splitlines()
     assert problem(given) in shown
 
 

@@ -10,7 +10,7 @@ import time
 from pathlib import Path
 
 from freehold.controller import playbooks
-from freehold.controller.playbooks import HostRecap
+from freehold.controller.events import HostRecap
 from tests.support.site import ROOT
 
 
@@ -39,13 +39,17 @@ def validate() -> None:
     assert printed.returncode == 0, complaint(printed.stdout + printed.stderr)
 
 
+def recap(output: str) -> dict[str, HostRecap]:
+    """Return the counts by host that ansible-playbook printed at its end."""
+    line = r"(?m)^(\S+) +: ok=(\d+) +changed=(\d+) +unreachable=(\d+) +failed=(\d+) +skipped=(\d+)"
+    return {host: HostRecap(*map(int, counts)) for host, *counts in re.findall(line, output)}
+
+
 def converge(*arguments: str) -> tuple[dict[str, HostRecap], float, str]:
     """Return each host's recap of site.yml, the seconds that it took, and all that it printed."""
     start = time.monotonic()
     printed = _play("site", arguments)
-    found = (playbooks.RECAP.match(line) for line in printed.stdout.splitlines())
-    recap = {match[1]: HostRecap(*(int(number) for number in match.groups()[1:])) for match in found if match}
-    return recap, time.monotonic() - start, printed.stdout + printed.stderr
+    return recap(printed.stdout), time.monotonic() - start, printed.stdout + printed.stderr
 
 
 def complaint(printed: str) -> str:

@@ -23,9 +23,11 @@ import pytest
 import yaml
 
 from freehold.controller import playbooks, secrets
+from freehold.controller.events import HostRecap
 from freehold.lab import Lab, lab_name
 from freehold.lab.debian import APT_OPTIONS, CUSTOMIZE, DPKG_OPTIONS, PACKAGES, SUITE, USER, apt_sources
 from freehold.lab.machine import run
+from tests.support import deploys
 from tests.support.ports import free
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -75,7 +77,7 @@ class Machine:
             return False
         return True
 
-    def converge(self, name: str) -> playbooks.HostRecap:
+    def converge(self, name: str) -> HostRecap:
         """Return the machine's recap of site.yml; raises AssertionError with its last words."""
         command = ["ansible-playbook", "-i", str(self.inventory), "--limit", HOST, "ansible/site.yml"]
         env = playbooks.environment()
@@ -86,9 +88,7 @@ class Machine:
             )
         text = log.read_text(encoding="utf-8")
         assert done.returncode == 0, text[text.find("\nfatal:") :][:4000]
-        found = (playbooks.RECAP.match(line) for line in text.splitlines())
-        (recap,) = (match for match in found if match)
-        return playbooks.HostRecap(*(int(number) for number in recap.groups()[1:]))
+        return deploys.recap(text)[HOST]
 
 
 def make_disk(folder: Path, address: str) -> None:

@@ -14,6 +14,7 @@ from ansible.errors import AnsibleActionFail, AnsibleTemplateError
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.parsing.dataloader import DataLoader
 from ansible.utils.vars import load_extra_vars
+from ansible_collections.freehold.platform.plugins.plugin_utils import events
 
 from ansible import constants
 from ansible.plugins.action import ActionBase
@@ -139,6 +140,7 @@ class ActionModule(ActionBase):
         """Print the warnings, unless a rule has failed."""
         for warning in [] if failures else _failed_rules(self._task.args.get("warnings", []), templar):
             self._display.warning(warning)
+            events.send("notice", text=f"[WARNING]: {warning}")
 
 
 def _failed_rules(rules: object, templar: TemplateEngine) -> list[str]:

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
-from ansible.utils.display import Display
+from ansible_collections.freehold.platform.plugins.plugin_utils.events import announce
 from ansible_collections.freehold.platform.plugins.plugin_utils.ssh_log_in import log_in
 
 from ansible import context
@@ -76,7 +76,7 @@ class ActionModule(ActionBase):
         )
         taken = _start(order)
         if taken:
-            Display().display(f"Updated from the hosts: {', '.join(taken)}", color="yellow", stderr=True)
+            announce(f"Updated from the hosts: {', '.join(taken)}")
         return result | {"changed": False, "taken": taken}
 
 
@@ -102,6 +102,6 @@ def _start(order: Order) -> list[str]:
                 raise AnsibleActionFail(answer["error"])
             if "taken" in answer:
                 return list(answer["taken"])
-            Display().display(answer["say"], color="yellow", stderr=True)
+            announce(answer["say"])
         errors.seek(0)
         raise AnsibleActionFail(f"Could not lock the hosts: {errors.read().strip()}")

@@ -12,6 +12,7 @@ from typing import Any
 
 from ansible.errors import AnsibleError
 from ansible.template import Templar
+from ansible_collections.freehold.platform.plugins.plugin_utils.events import announce
 
 from ansible import context
 from ansible.plugins.callback import CallbackBase
@@ -93,7 +94,7 @@ class CallbackModule(CallbackBase):
             holder = _holder(self._file.read())
             if not wait:
                 raise AnsibleError(f"{holder}. Run the same command again when it has ended.") from None
-            self._display.display(f"Waiting for {holder}", color="yellow")
+            announce(f"Waiting for {holder}", stderr=False)
             fcntl.lockf(self._file, fcntl.LOCK_EX)
             waited = True
         self._file.truncate(0)
