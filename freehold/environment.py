@@ -97,7 +97,10 @@ sys.exit(main())
 
 
 def add_paths() -> None:
-    """Let the environment's Python find this checkout and the collection freehold.platform from any folder."""
+    """Let the environment's Python find this checkout and the collection freehold.platform from any folder.
+
+    Ansible's plugins rely on this to import `freehold`.
+    """
     (site_packages,) = (VENV / "lib").glob("python*/site-packages")
     # Relative, because Python reads the file in the user's locale, which may not have the letters of the folder's name.
     root = os.path.relpath(ROOT, site_packages)

@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-import sys
 from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
 
 from ansible.plugins.action import ActionBase
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 from freehold.controller.fleet import ARRIVING, LEAVING, Fleet, FleetError, FleetHost, Place
 
 DOCUMENTATION = r"""

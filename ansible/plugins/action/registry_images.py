@@ -2,17 +2,13 @@
 
 from __future__ import annotations
 
-import sys
 from contextlib import ExitStack
-from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
 from ansible_collections.freehold.platform.plugins.plugin_utils.registry_access import authority, open_registry
 
 from ansible.plugins.action import ActionBase
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 from freehold.controller import registries
 from freehold.errors import NoAnswerError, UserError
 

@@ -20,8 +20,7 @@ from ansible_collections.freehold.platform.plugins.plugin_utils.ssh_log_in impor
 
 from ansible import context
 from ansible.plugins.action import ActionBase
-
-sys.path.insert(0, PACKAGES := str(Path(__file__).resolve().parents[3]))
+from freehold import paths
 from freehold.controller.cluster_lock import Order
 
 DOCUMENTATION = r"""
@@ -90,7 +89,7 @@ def _start(order: Order) -> list[str]:
             stdout=subprocess.PIPE,
             stderr=errors,
             text=True,
-            env={**os.environ, "PYTHONPATH": PACKAGES, "PYTHONSAFEPATH": "1"},
+            env={**os.environ, "PYTHONPATH": str(paths.HOME), "PYTHONSAFEPATH": "1"},
             start_new_session=True,
         )
         assert program.stdin is not None

@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Iterator, Mapping, Sequence
-from pathlib import Path
 from typing import Any
 from urllib.parse import unquote
 
 from ansible_collections.freehold.platform.plugins.filter.service_volumes import read_volumes
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 from freehold.model.need import IN_COMMANDS, OWN, USE
 from freehold.model.needs import read_needs
 from freehold.model.section import Place

@@ -4,13 +4,10 @@ from __future__ import annotations
 
 import hashlib
 import ipaddress
-import sys
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
-from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 from freehold.controller.fleet import ARRIVING, GOING, FleetHost, Place, resize
 from freehold.lab.images import golden_image_name
 

@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Iterable, Mapping
-from pathlib import Path
 from typing import Any
 
 from ansible_collections.freehold.platform.plugins.filter.service_volumes import read_volumes
 from ansible_collections.freehold.platform.plugins.filter.task_options import read_task, with_task_queue
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 from freehold.model import credentials, passwords, resources
 from freehold.model.need import Consumer, Platform
 from freehold.model.needs import bucket, login, plain_needs, read_needs, valkey, with_egress

@@ -6,12 +6,9 @@ import base64
 import hashlib
 import hmac
 import json
-import sys
 from collections.abc import Iterable, Iterator, Sequence
-from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 from freehold.model.passwords import Rotation, needs_password, valid_passwords
 
 # Two engines with the same keys. The host proxy sends requests to decrypt to the second, which gets new versions first.

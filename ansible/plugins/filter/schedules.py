@@ -4,16 +4,13 @@ from __future__ import annotations
 
 import hashlib
 import re
-import sys
 import zoneinfo
 from collections.abc import Iterator, Mapping
 from functools import cache
-from pathlib import Path
 from typing import Any
 
 from ansible_collections.freehold.platform.plugins.filter.cron import calendar_events
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 from freehold.model.forms import NAME_PATTERN as NAME
 
 DEFAULTS = {"timezone": "UTC", "timeout_seconds": 3600, "retries": 0}

@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 import json
-import sys
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
-from pathlib import Path
 from typing import Any
 
 from ansible_collections.freehold.platform.plugins.filter.schedules import UNITS, schedule_files
@@ -14,7 +12,6 @@ from ansible_collections.freehold.platform.plugins.filter.service_container impo
 from ansible_collections.freehold.platform.plugins.filter.service_volumes import SETTINGS
 from ansible_collections.freehold.platform.plugins.filter.task_options import RUNNER_MB, replica_network
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 from freehold.service_data.secret_versions import Secret, current
 
 QUADLETS = "/etc/containers/systemd/freehold"

@@ -2,13 +2,10 @@
 
 from __future__ import annotations
 
-import sys
 from pathlib import Path
 from typing import Any
 
 from ansible.plugins.inventory import BaseInventoryPlugin
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 from freehold.ansible_compat.deepcopy_patch import share_strings
 from freehold.controller.fleet import Fleet
 

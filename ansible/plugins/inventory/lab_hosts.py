@@ -3,15 +3,12 @@
 from __future__ import annotations
 
 import os
-import sys
 from pathlib import Path
 from typing import Any
 
 from ansible.plugins.inventory.yaml import InventoryModule as YamlInventory
 
 from ansible.plugins.inventory import BaseFileInventoryPlugin
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 from freehold import paths
 from freehold.controller import state_folders
 from freehold.lab import layouts

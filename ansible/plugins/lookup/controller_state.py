@@ -2,14 +2,11 @@
 
 from __future__ import annotations
 
-import sys
 from pathlib import Path
 from typing import Any
 
 from ansible.plugins.lookup import LookupBase
 from freehold.ansible_compat.internals import vault_passwords
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 from freehold.controller import controller_state
 
 

@@ -2,13 +2,9 @@
 
 from __future__ import annotations
 
-import sys
-from pathlib import Path
 from typing import Any
 
 from ansible.plugins.lookup import LookupBase
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 from freehold.service_data import service_numbers
 
 

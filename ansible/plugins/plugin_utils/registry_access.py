@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 from collections import ChainMap
 from contextlib import AbstractContextManager
 from pathlib import Path
@@ -11,7 +10,6 @@ from typing import Any
 from ansible.template import Templar
 from ansible_collections.freehold.platform.plugins.plugin_utils import ssh_log_in
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 from freehold.controller import registries
 
 
