@@ -28,7 +28,7 @@ def same_order(one: str, other: str) -> bool:
 
 
 # Marks tests that take too long for every change.
-slow = pytest.mark.skipif(not os.environ.get("FREEHOLD_FULL"), reason="takes minutes: make test-full")
+slow = pytest.mark.skipif(not os.environ.get("FREEHOLD_FULL"), reason="takes minutes: make test-full PART=app")
 
 
 class Platform:

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import re
 import xml.etree.ElementTree as ET
-from collections.abc import Iterable
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -12,16 +13,19 @@ from typing import Self
 
 from freehold import paths
 from freehold.controller.progress import CommandError, Phase, console, notes
+from tests.support.deadline import TOO_SLOW
 
 BUILD = paths.HOME / "build"
 LOGS = BUILD / "log"
 FATAL = re.compile(r"^ *fatal: ", re.MULTILINE)
+# The end of the reason of a test that belongs to a longer suite.
+SUITE = re.compile(r"make test-full PART=([\w-]+)$")
 COMPLAINT = 600  # characters of what a test that failed says
 
 
 @dataclass
 class Result:
-    """What a tier, or a part of one, came to."""
+    """The result of a tier, or of one of its checks."""
 
     passed: int = 0
     failed: int = 0
@@ -40,7 +44,7 @@ class Result:
 class Check:
     """One command of a tier. A pytest run counts its tests, anything else one.
 
-    A patient one lets others of its session go first.
+    A patient one runs with the lowest CPU priority.
     """
 
     name: str
@@ -75,7 +79,7 @@ def pytest(name: str, suites: Iterable[str], env: dict[str, str] | None = None) 
 
 
 def _cause(output: str) -> str:
-    """Return what says why a command failed: of a playbook the task that did first, of anything else its last words."""
+    """Return why a command failed: the first failed task of a playbook, or else the end of the output."""
     return _failed_task(output) or output[-COMPLAINT:]
 
 
@@ -115,12 +119,26 @@ def run_checks(checks: list[Check], current: Phase, at_once: int = 2) -> Result:
     return total
 
 
-def summarise(total: Result, lines: Iterable[str]) -> None:
-    """Print a line for each tier or part, what was skipped and what failed."""
-    console.print("\n".join(["", *lines]), markup=False)
-    for name, reason in total.skipped:
-        console.print(f"skipped: {name}: {reason}", markup=False)
-    # The last that is printed, and each in a line: of a long output people are shown the end.
+def _skip_lines(skipped: list[tuple[str, str]], suites: Iterable[str]) -> Iterator[str]:
+    """Yield a line for each suite that was left out on purpose, then one for each other reason to skip tests."""
+    left_out, others = set(suites), defaultdict[str, list[str]](list)
+    for name, reason in skipped:
+        if (suite := SUITE.search(reason)) and TOO_SLOW not in reason:
+            left_out.add(suite[1])
+        else:
+            others[reason].append(name)
+    yield from (f"left out: make test-full PART={suite}" for suite in sorted(left_out))
+    for reason, (first, *more) in others.items():
+        yield f"skipped: {first}{f' and {len(more)} more' if more else ''}: {reason}"
+
+
+def summarise(total: Result, lines: Iterable[str], left_out: Iterable[str] = ()) -> None:
+    """Print a line for each tier or suite, then what was left out and what failed.
+
+    `left_out` names suites that did not run, in addition to those that skipped tests name.
+    """
+    console.print("\n".join(["", *lines, *_skip_lines(total.skipped, left_out)]), markup=False)
+    # Last, and one line each, because CI shows only the end of a long output.
     for name, complaint in total.complaints:
         console.print(f"failed: {name}: {' '.join(complaint.split())[:COMPLAINT]}", markup=False, soft_wrap=True)
     console.print(f"{total.passed} passed, {total.failed} failed, {len(total.skipped)} skipped", markup=False)

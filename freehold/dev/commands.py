@@ -53,9 +53,10 @@ def _drills() -> dict[str, str]:
 )
 def _test(tiers: tuple[str, ...], role: str) -> int:
     """Run the tests for every change, in four tiers."""
-    from freehold.dev import testing
+    from freehold.dev import suites, testing
 
-    return 0 if testing.run(tiers or testing.TIERS, role) else 1
+    left_out = () if tiers else suites.PARTS.keys() - testing.TIERS.keys()
+    return 0 if testing.run(tiers or testing.TIERS, role, left_out) else 1
 
 
 @COMMANDS.command(

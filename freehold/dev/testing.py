@@ -362,7 +362,7 @@ def _lanes(names: list[str], role: str) -> tuple[list[str], list[str], list[str]
     return [name for name in names if name != "lint"], ahead, [name for name in names if name == "lint"]
 
 
-def run(names: Iterable[str], role: str = "") -> bool:
+def run(names: Iterable[str], role: str = "", left_out: Iterable[str] = ()) -> bool:
     """Run tiers, print the summary, and return whether nothing failed. `role` limits the tier `roles` to that role."""
     os.environ[STARTED] = str(time.time())
     main, ahead, linters = _lanes(list(names), role)
@@ -378,5 +378,5 @@ def run(names: Iterable[str], role: str = "") -> bool:
     total = Result()
     for result, _ in ended:
         total += result
-    summarise(total, [line for _, line in ended])
+    summarise(total, [line for _, line in ended], left_out)
     return not total.failed

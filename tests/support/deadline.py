@@ -1,4 +1,4 @@
-"""pytest's hooks that end `make test` in time on a slow machine. Each test that they leave out is named."""
+"""pytest's hooks that end `make test` in time on a slow machine."""
 
 from __future__ import annotations
 

@@ -249,3 +249,19 @@ def test_scenarios_are_kept_apart_by_the_hosts_of_their_own_lab() -> None:
     groups = testing._groups(env)
     hosts = {role: testing._scenario(role, env, groups)[1] for role in ("base", "haproxy", "valkey")}
     assert hosts == {"base": {"edge1", "edge2"}, "haproxy": {"edge1", "edge2"}, "valkey": {"data1", "data2", "data3"}}
+
+
+def test_the_summary_has_one_line_for_each_suite_that_was_left_out(capsys: pytest.CaptureFixture[str]) -> None:
+    """Tests that `make test` should have run are named apart from those."""
+    skipped = [(f"test_{n}", f"takes {n} minutes: make test-full PART=edge-network") for n in range(300)]
+    skipped += [("role waf", "optional: make test-full PART=roles"), ("test_git", "needs Git")]
+    skipped += [("test_late", deadline.LEFT_OUT), ("test_later", deadline.LEFT_OUT)]
+    checks.summarise(checks.Result(passed=1, skipped=skipped), [], ["vm", "roles"])
+    assert capsys.readouterr().out.splitlines()[1:] == [
+        "left out: make test-full PART=edge-network",
+        "left out: make test-full PART=roles",
+        "left out: make test-full PART=vm",
+        "skipped: test_git: needs Git",
+        f"skipped: test_late and 1 more: {deadline.LEFT_OUT}",
+        "1 passed, 0 failed, 304 skipped",
+    ]
