@@ -25,7 +25,7 @@ HEARTBEAT_SECONDS = 15
 
 
 def is_current() -> bool:
-    """Return whether the environment was made, to its end, from the requirements as they are now."""
+    """Return whether the environment is complete and has the current requirements."""
     return MADE_FROM.exists() and filecmp.cmp(REQUIREMENTS, MADE_FROM, shallow=False)
 
 
@@ -35,7 +35,7 @@ def note(text: str) -> None:
 
 
 def run(command: list[str]) -> None:
-    """Run a command, with a line of life now and then; end with its output where it fails."""
+    """Run a command and print its progress. If it fails, exit with its output."""
     started = time.monotonic()
     done = threading.Event()
 
@@ -50,7 +50,7 @@ def run(command: list[str]) -> None:
         sys.exit("\n".join([*result.stdout.splitlines()[-20:], f"environment: failed: {' '.join(command)}"]))
 
 
-def have_venv_module() -> None:
+def install_venv_module() -> None:
     """Install Debian's package for `python3 -m venv` where the distribution split it off."""
     try:
         import ensurepip  # noqa: F401, PLC0415  (its absence is the question)
@@ -121,7 +121,7 @@ def main() -> None:
         )
     started = time.monotonic()
     note("environment: creating .venv from requirements.txt")
-    have_venv_module()
+    install_venv_module()
     run([sys.executable, "-m", "venv", "--clear", str(VENV)])
     # The pinned pip reads the registry's lists in half the time of the one that Debian 12 puts there.
     first = VENV / "pip.txt"

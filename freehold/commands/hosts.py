@@ -33,4 +33,4 @@ def _autoscale(inventory: str) -> None:
     from freehold.controller import playbooks
     from freehold.operations.platform import host_autoscaler
 
-    host_autoscaler.follow(inventory, playbooks.state_folder(inventory))
+    host_autoscaler.run(inventory, playbooks.state_folder(inventory))

@@ -1,7 +1,7 @@
 """Hold a lock on some hosts for as long as a playbook runs, and keep their copy of the shared state up to date.
 
-The action `turn` starts this program with an `Order` on its standard input. It answers with lines of JSON: any number
-with `say`, then one with `error` or `taken`. See docs/decisions/0040-turns-on-the-hosts.md.
+The action `turn` starts this program with a `LockRequest` on its standard input. It answers with lines of JSON: any
+number with `say`, then one with `error` or `taken`. See docs/decisions/0040-turns-on-the-hosts.md.
 """
 
 from __future__ import annotations
@@ -51,7 +51,7 @@ done
 
 
 @dataclass
-class Order:
+class LockRequest:
     """What to lock, for whom, and what to share."""
 
     log_ins: dict[str, list[str]]
@@ -67,8 +67,8 @@ class Order:
 class Lock:
     """The lock on one host. It is held while an SSH session is open."""
 
-    def __init__(self, host: str, order: Order) -> None:
-        self.host, self._order = host, order
+    def __init__(self, host: str, request: LockRequest) -> None:
+        self.host, self._request = host, request
         self.other = self.copy = self.problem = ""
         self.authorities: set[str] = set()
         self._session: asyncio.subprocess.Process | None = None
@@ -82,8 +82,8 @@ class Lock:
     async def take(self) -> None:
         """Try once. If another playbook holds the lock, `other` names it."""
         await self.free()
-        remote = shlex.join(["sudo", "-n", "bash", "-c", ON_HOST, MARK, self._order.holder, self._order.ca_file])
-        command = ssh.command(ssh.with_options(self._order.log_ins[self.host], forced=OPTIONS), remote, "-T")
+        remote = shlex.join(["sudo", "-n", "bash", "-c", ON_HOST, MARK, self._request.holder, self._request.ca_file])
+        command = ssh.command(ssh.with_options(self._request.log_ins[self.host], forced=OPTIONS), remote, "-T")
         pipe, same = asyncio.subprocess.PIPE, asyncio.subprocess.STDOUT
         self._session = await asyncio.create_subprocess_exec(
             *command, stdin=pipe, stdout=pipe, stderr=same, limit=1 << 24
@@ -128,20 +128,20 @@ class Lock:
         await session.wait()
 
 
-class Turn:
+class ClusterLock:
     """The locks of all hosts."""
 
-    def __init__(self, order: Order) -> None:
-        self._order = order
-        self._locks = [Lock(host, order) for host in order.log_ins]
+    def __init__(self, request: LockRequest) -> None:
+        self._request = request
+        self._locks = [Lock(host, request) for host in request.log_ins]
         self._majority = len(self._locks) // 2 + 1
-        self._state = SharedState(Path(order.folder), order.passphrase)
+        self._state = SharedState(Path(request.folder), request.passphrase)
         self._copy = ""
         self._is_behind = False
 
     def _playbook_runs(self) -> bool:
         try:
-            os.kill(self._order.playbook, 0)
+            os.kill(self._request.playbook, 0)
         except ProcessLookupError:
             return False
         return True
@@ -164,7 +164,7 @@ class Turn:
         began, said = time.monotonic(), ""
         while self._playbook_runs():
             other = await self._try()
-            if self._order.holder in {lock.other for lock in self._locks}:
+            if self._request.holder in {lock.other for lock in self._locks}:
                 return False
             # After a wait, hosts that do not answer are more likely a fault of this controller's network.
             if not other and (not said or any(lock.is_mine for lock in self._locks)):
@@ -180,11 +180,11 @@ class Turn:
         """Return why this controller must not change the hosts, or nothing."""
         trusting = {lock.host: lock.authorities for lock in self._locks if lock.is_mine and lock.authorities}
         own = self._state.authorities()
-        if self._order.new_authority or not trusting:
+        if self._request.new_authority or not trusting:
             return ""
         if any(own & trusted for trusted in trusting.values()):
             copies = [lock.copy for lock in self._locks if lock.is_mine]
-            return OUTDATED if self._state.is_shut_out(copies, self._order.earlier_passphrases) else ""
+            return OUTDATED if self._state.is_shut_out(copies, self._request.earlier_passphrases) else ""
         return (
             f"The certificate authority of {', '.join(trusting)} is not in {self._state.folder}/pki, and the hosts "
             "have no copy that backup_passphrase opens. A new authority would interrupt all services. Check that the "
@@ -213,8 +213,8 @@ class Turn:
                 lock.send(copy)
 
     def _is_lost(self) -> bool:
-        """Return whether another playbook got its turn while this controller was cut off."""
-        others = sum(lock.other not in ("", self._order.holder) for lock in self._locks)
+        """Return whether another playbook took the lock while this controller was cut off."""
+        others = sum(lock.other not in ("", self._request.holder) for lock in self._locks)
         return self._is_behind or others >= max(self._majority, 1)
 
     async def _free(self) -> None:
@@ -239,7 +239,7 @@ class Turn:
             _tell(taken=taken)
             while self._playbook_runs():
                 if self._is_lost():
-                    os.kill(self._order.playbook, signal.SIGINT)
+                    os.kill(self._request.playbook, signal.SIGINT)
                     return
                 self._share()
                 await asyncio.sleep(POLL_SECONDS)
@@ -255,4 +255,4 @@ def _tell(**answer: object) -> None:
 
 
 if __name__ == "__main__":
-    asyncio.run(Turn(Order(**json.load(sys.stdin))).run())
+    asyncio.run(ClusterLock(LockRequest(**json.load(sys.stdin))).run())

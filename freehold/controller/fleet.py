@@ -57,7 +57,7 @@ class Place:
     """Whether they decide by majority, so that no zone may have half of them."""
 
     def spare(self, hosts: Iterable[FleetHost]) -> list[FleetHost]:
-        """Return what may be added to these hosts, of which each zone has at most one that a provider would make."""
+        """Return the hosts that may be added: those on standby, and one new host for each zone."""
         known = {host.name for host in hosts}
         waiting = [host for host in self.standby if host.name not in known]
         if not self.zones:
@@ -115,7 +115,7 @@ class Fleet:
     """The file that says which hosts scaling added."""
 
     def __init__(self, folder: Path) -> None:
-        """Name the inventory's state folder; nothing is read."""
+        """Set the inventory's state folder, without reading it."""
         self.file = folder / "hosts.json"
         self._lock = folder / "locks" / "hosts"
 
@@ -127,7 +127,7 @@ class Fleet:
         return {tier: [FleetHost(**host) for host in hosts] for tier, hosts in found.items()}
 
     def resize(self, wanted: int, place: Place, *, dry: bool = False) -> tuple[list[FleetHost], list[FleetHost]]:
-        """Have as many hosts as are wanted in the record; return those before and those now.
+        """Record the wanted number of hosts. Return the hosts before and after the change.
 
         What was added before may stand among the declared hosts.
         """
@@ -152,7 +152,7 @@ class Fleet:
         return before != after
 
     def settle(self, tier: str, name: str) -> bool:
-        """Record that a host that was to come is there, or that one that was to go is gone; return whether it was."""
+        """Record that a new host is ready, or that a leaving one is removed. Return whether that changed the record."""
         with locked(self._lock):
             known = self.hosts()
             before = known.get(tier, [])

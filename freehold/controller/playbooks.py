@@ -1,4 +1,4 @@
-"""Run Ansible for a person: a counter of tasks while it runs, the recap afterwards, the output in a log."""
+"""Run playbooks with progress and a log, and ask Ansible for the variables and results of hosts."""
 
 from __future__ import annotations
 
@@ -68,7 +68,7 @@ def playbook(name: str) -> str:
 def run(
     name: str, inventory: str, phase: Phase, log: Path, *arguments: str, env: dict[str, str] | None = None
 ) -> dict[str, HostRecap]:
-    """Run a playbook and return its recap by host; raises CommandError where it fails.
+    """Run a playbook and return its recap by host. Raises CommandError if it fails.
 
     The bar's length is the number of tasks that the same playbook took the last time on this machine.
     """
@@ -100,7 +100,7 @@ def play(inventory: str, name: str, *, variables: Mapping[str, object] | None = 
 
 
 def ask(inventory: str, hosts: str, module: str, arguments: str, *, become: bool = True) -> dict[str, dict[str, Any]]:
-    """Return what a module answers on each host, those that fail or cannot be reached included.
+    """Return the result of a module on each host, including hosts that fail or cannot be reached.
 
     Raises InventoryError where the inventory cannot be read or has no such host.
     """
@@ -180,7 +180,7 @@ def log_ins(inventory: str, hosts: str) -> dict[str, list[str]]:
 
 
 def _answers(inventory: str, hosts: str, command: list[str]) -> dict[str, dict[str, Any]]:
-    """Return what the last task of a command of Ansible's answered on each host of an inventory."""
+    """Return the result of the last task of an Ansible command, for each host of an inventory."""
     return _answers_of(f"inventories/{inventory}", hosts, command)
 
 

@@ -1,4 +1,4 @@
-"""What this machine must have beside Python: installed on Debian and Ubuntu, listed elsewhere."""
+"""Programs that the controller needs. They are installed on Debian and Ubuntu, and listed on other systems."""
 
 from __future__ import annotations
 

@@ -43,7 +43,7 @@ def end_commands() -> None:
 
 
 class CommandError(UserError):
-    """A command failed. Its text is for the person at the terminal: what, the last lines, where the rest is."""
+    """A command failed. The message has the end of its output, the command, and the path of its log."""
 
     def __init__(self, command: list[str], status: int, log: Path, summary: str = "") -> None:
         self.command, self.command_status, self.log = command, status, log
@@ -54,7 +54,7 @@ class CommandError(UserError):
 
 @dataclass
 class Phase:
-    """A phase under way. Whoever works in it tells how far it is."""
+    """A running phase of a command, with its progress."""
 
     name: str
     started: float = field(default_factory=time.monotonic)
@@ -81,11 +81,11 @@ class Phase:
         return " ".join(part for part in (count, self.text) if part)
 
     def announce(self, text: str) -> None:
-        """Print a line that stays."""
+        """Print a line that the progress display does not overwrite."""
         notes.print(f"       {self.name}: {text}", markup=False)
 
     def step(self, text: str = "") -> None:
-        """Count one more."""
+        """Count one finished step."""
         self.done, self.text = self.done + 1, text
 
     def run(
@@ -142,7 +142,7 @@ class Phase:
 
 @contextmanager
 def phase(name: str) -> Iterator[Phase]:
-    """Show a phase from its beginning to its end; afterwards its `seconds` are known."""
+    """Show a phase while the block runs, and set its `seconds` at the end."""
     current = Phase(name)
     follow = _live if notes.is_terminal else _plain
     try:

@@ -39,7 +39,7 @@ def random_text() -> str:
     return "".join(secrets.choice(CHARACTERS) for _ in range(LENGTH))
 
 
-def made_up(*, with_sample: bool = True) -> dict[str, str]:
+def random_values(*, with_sample: bool = True) -> dict[str, str]:
     """Return a random value for every secret."""
     return {name: random_text() for name in specs.secrets(with_sample=with_sample)}
 
@@ -66,7 +66,7 @@ def for_vault(inventory: str) -> str:
     """Return new secrets as YAML, each with what uses it, for the vault of an inventory."""
     vault = f"inventories/{inventory}/group_vars/all/vault.yml"
     users = specs.secrets()
-    lines = [f'{name}: "{value}"  # {", ".join(users[name])}' for name, value in made_up().items()]
+    lines = [f'{name}: "{value}"  # {", ".join(users[name])}' for name, value in random_values().items()]
     head = (
         "# New random secrets, which are not stored anywhere. Use ansible-vault to add those that are missing in "
         f"{vault}. Keep the existing ones."
@@ -77,7 +77,7 @@ def for_vault(inventory: str) -> str:
 def generate(path: Path) -> list[str]:
     """Add what is missing to the secrets file, keep what is there, and return the names that were added."""
     known: dict[str, str] = (yaml.safe_load(path.read_text()) or {}) if path.exists() else {}
-    missing = {name: value for name, value in made_up().items() if name not in known}
+    missing = {name: value for name, value in random_values().items() if name not in known}
     if not missing:
         return []
     known |= missing

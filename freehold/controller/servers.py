@@ -1,4 +1,4 @@
-"""What `freehold init --hosts` asks existing servers, and how these reach each other."""
+"""Inspect existing servers for `freehold init --hosts`, and choose the network between them."""
 
 from __future__ import annotations
 
@@ -100,7 +100,7 @@ def check_free_address(vip: str, addresses: list[str], networks: list[list[str]]
 
 
 def controller_networks(logins: list[dict[str, str]]) -> list[str]:
-    """Return from where the servers saw this machine log in."""
+    """Return the networks from which this machine logs in, as the servers see them."""
     addresses = sorted({login["address"] for login in logins if login})
     if others := [address for address in addresses if ":" in address]:
         raise WrongValueError(

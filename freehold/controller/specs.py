@@ -1,4 +1,4 @@
-"""What the roles say of themselves: defaults and argument specs, read once for tests, documents and secrets."""
+"""The defaults and argument specs of the roles, read once for tests, documentation and secrets."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def _load(file: Path) -> dict[str, Any]:
 
 
 def read(path: Path) -> Role:
-    """Return the role in a folder, with what the first of its entry points takes."""
+    """Return the role in a folder, with the options of its first entry point."""
     specs = next(file for file in FILES if (path / file).exists())
     entries = _load(path / specs)["argument_specs"]
     main = next(iter(entries.values()))
@@ -64,7 +64,7 @@ def kind(option: dict[str, Any]) -> str:
 
 
 def secrets(*, with_sample: bool = True) -> dict[str, list[str]]:
-    """Return the names of all secrets, each with what takes it.
+    """Return the names of all secrets, each with its users.
 
     Those are the roles' str options with `no_log: true`, and what the order service names as its own.
     """

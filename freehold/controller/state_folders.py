@@ -81,7 +81,7 @@ def _variables(inventory: Path) -> Iterator[dict[str, Any]]:
 
 
 def _read(file: Path) -> dict[str, Any]:
-    """Return a file's variables; none where it is encrypted or no YAML, of which Ansible tells the user."""
+    """Return a file's variables, or none if it is encrypted or invalid. Ansible reports invalid files."""
     try:
         found = yaml.load(file.read_text(encoding="utf-8"), _Loader)  # noqa: S506  (a safe loader)
     except yaml.YAMLError:

@@ -80,7 +80,7 @@ class Load:
 
     @property
     def gb(self) -> float:
-        """What answers carry a month, in GB."""
+        """The size of a month's responses, in GB."""
         return self.requests * SECONDS * self.answer_kb / MILLION
 
 
@@ -112,7 +112,7 @@ class Host:
 
 
 def hosts(inventory: str, prices: Prices) -> list[Host]:
-    """Return the hosts that the inventory declares, with as many app hosts as Amazon's group has at least.
+    """Return the hosts that the inventory declares, with the minimum of its Auto Scaling group as app hosts.
 
     Raises InventoryError where one cannot be priced.
     """
@@ -163,7 +163,7 @@ def _smallest(prices: Prices, memory_mb: int, cpus: float) -> str:
 
 
 def _host(name: str, tier: str, zone: str, instance_type: str, disk_gb: float, *, prices: Prices) -> Host:
-    """Return a host with what its type has; raises InventoryError where that has no price."""
+    """Return a host with the resources of its instance type. Raises InventoryError if the type has no price."""
     types = {name: entry for name, entry in prices.entries.items() if "vcpu" in entry}
     instance_type = instance_type or SIZES[tier].instance_type
     if instance_type not in types:
@@ -176,7 +176,7 @@ def _host(name: str, tier: str, zone: str, instance_type: str, disk_gb: float, *
 
 
 def own(machines: list[Host], load: Load) -> Iterator[Item]:
-    """Tell what the inventory costs."""
+    """Yield the costs of the inventory's hosts."""
     tiers = dict.fromkeys(host.tier for host in machines)
     for tier in sorted(tiers, key=lambda tier: (*TIERS, CONTROLLER).index(tier.split()[0])):
         inside = [host for host in machines if host.tier == tier]
@@ -201,7 +201,7 @@ def own(machines: list[Host], load: Load) -> Iterator[Item]:
 
 
 def managed(machines: list[Host], load: Load) -> Iterator[Item]:
-    """Tell what stands for it among the managed services, under the same load."""
+    """Yield the costs of the managed services that would replace the hosts, under the same load."""
     yield Item("load balancer (ALB)", "alb", HOURS)
     yield Item("load balancer, capacity", "alb_lcu", max(HOURS, load.gb / LCU_GB))
     yield Item("web application firewall (WAF)", "waf_acl", 1)

@@ -84,7 +84,7 @@ def _cause(output: str) -> str:
 
 
 def _failed_task(output: str) -> str:
-    """Return the output of a playbook from the first task that failed, or an empty text if none did."""
+    """Return the output of a playbook from its first failed task, or an empty text."""
     fatal = FATAL.search(output)  # indented where pytest quotes it
     return output[max(output.rfind("TASK [", 0, fatal.start()), 0) :] if fatal else ""
 

@@ -288,7 +288,7 @@ def images(current: Phase) -> Result:
 
 
 def _build_images(env: dict[str, str], current: Phase, name: str, *prefix: str) -> None:
-    """Give a lab the programs that Debian does not have, and the images of its hosts, once for tiers that run together.
+    """Download the artifacts and build the host images of a lab. Tiers that run together do this once.
 
     The prefix comes before the command that fetches the programs.
     """
@@ -308,7 +308,7 @@ SLOW: dict[str, Callable[[Phase], Result]] = {"vm": vm}
 
 @contextmanager
 def lab(suffix: str, current: Phase, layout: str = layouts.DEFAULT) -> Iterator[dict[str, str]]:
-    """Give an environment that names a lab of its own, and take that lab away afterwards, come what may.
+    """Yield the environment variables of a new lab, and always remove that lab afterwards.
 
     FREEHOLD_KEEP=1 keeps it, to look at what failed. Its logs are kept in build/log in any case.
     """
@@ -334,7 +334,7 @@ def _lab(env: dict[str, str]) -> Lab:
 
 
 def _tier(name: str, role: str) -> tuple[Result, str]:
-    """Run a tier, and return what it came to and its line of the summary."""
+    """Run a tier, and return its result and its line of the summary."""
     started = time.monotonic()
     result = Result()
     try:

@@ -94,7 +94,7 @@ def build(archive: Path) -> None:
 
 
 def apt_sources() -> list[str]:
-    """Return the sources of the machine's own Debian mirror for the hosts' release; none: the mirror that is default.
+    """Return this machine's Debian mirror as sources for the hosts' release. No sources mean the default mirror.
 
     FREEHOLD_DEBIAN_MIRROR, an address, goes before the machine's configuration.
     """

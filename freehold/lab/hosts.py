@@ -174,9 +174,9 @@ def _personalize(lab: LabState, root: Path, spec: HostSpec) -> None:
 
 
 def start(lab: LabState, container: str) -> bool:
-    """Return whether the container lives after starting it."""
+    """Start the container, and return whether it runs."""
     try:
-        _bury(container)
+        _notice_exit(container)
         cgroups.placing(lab)
         podman("start", container)
         inspected = json.loads(podman("container", "inspect", container))[0]
@@ -185,8 +185,8 @@ def start(lab: LabState, container: str) -> bool:
     return _host(inspected).running
 
 
-def _bury(container: str) -> None:
-    """Tell podman of a death that it missed because the process that watches the container was killed too.
+def _notice_exit(container: str) -> None:
+    """Make Podman notice a dead container, whose monitor process was killed with it.
 
     That process would have left the exit code in a file, without which podman neither starts nor stops the container.
     """

@@ -120,7 +120,7 @@ def derive(kind: str, script: str, *inputs: str, volumes: Callable[[], Sequence[
 
 
 def forget_old(kind: str) -> None:
-    """Remove the images of a kind that no host of any lab uses, but for the newest few that were made lately."""
+    """Remove the images of a kind that no lab uses, except for a few recent ones."""
     listed = json.loads(podman("images", "--format", "json", "--filter", f"reference={IMAGES}:{kind}-*"))
     used = set(podman("ps", "--all", "--no-trunc", "--format", "{{.ImageID}}").split())
     listed.sort(key=lambda entry: entry["Created"], reverse=True)

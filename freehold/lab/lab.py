@@ -131,7 +131,7 @@ class Lab(LabState):
         run("rm", "-rf", str(self.state))
 
     def commit(self, name: str, image: str) -> None:
-        """Make the golden image of a host that was cleaned for it and lacks nothing but what the lab gave this host.
+        """Create the golden image from a host that was cleaned for it.
 
         The host is used up.
         """

@@ -15,7 +15,7 @@ class LabError(UserError):
 
 
 def run(*command: str, data: str | None = None, env: Mapping[str, str] | None = None, root: bool = True) -> str:
-    """Return what a command printed; raises LabError with its words. `root` asks for sudo where it is needed."""
+    """Return the output of a command, or raise LabError with it. `root` runs the command with sudo if needed."""
     full = list(command)
     if env:
         full = ["env", *(f"{key}={value}" for key, value in env.items()), *full]

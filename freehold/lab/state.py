@@ -1,4 +1,4 @@
-"""A lab's name, and what lies in its state folder: `.state/<lab>/` of the project.
+"""A lab's name, and its state folder: `.state/<lab>/` of the project.
 
 Its description is lab.json. Next to it are ssh/, volumes/ and what other parts of the program keep there.
 """
@@ -43,7 +43,7 @@ class LabState:
 
     @property
     def file(self) -> Path:
-        """Where the lab's description lies."""
+        """The path of the lab's description."""
         return self.state / "lab.json"
 
     def description(self) -> dict[str, Any]:

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from freehold.controller import playbooks
-from freehold.operations.platform.host_autoscaler import Follower, Group, Wanted
+from freehold.operations.platform.host_autoscaler import Group, TierScaler, Wanted
 from tests.aws.amazon import REGION
 from tests.aws.modules import Modules
 
@@ -36,11 +36,11 @@ def test_a_host_without_metrics_and_ssh_is_replaced_and_the_group_keeps_its_size
     hung, other = instances()
     monkeypatch.setattr(playbooks, "variables", inventory)
     monkeypatch.setattr(playbooks, "run", lambda *words: numbers.append(json.loads(words[-1])["app_hosts"]))
-    monkeypatch.setattr(Follower, "_read", lambda _: None)
-    monkeypatch.setattr(Follower, "_reached", lambda *_: is_reached)
-    monkeypatch.setattr(Follower, "_ask", lambda _: Wanted(5, 5, "load", frozenset({f"app-{hung}"})))
-    follower = Follower("aws", tmp_path)
-    follower.fleet, follower.declared = Group("aws", tmp_path), DECLARED
-    follower.round()
+    monkeypatch.setattr(TierScaler, "_read", lambda _: None)
+    monkeypatch.setattr(TierScaler, "_reached", lambda *_: is_reached)
+    monkeypatch.setattr(TierScaler, "_ask", lambda _: Wanted(5, 5, "load", frozenset({f"app-{hung}"})))
+    scaler = TierScaler("aws", tmp_path)
+    scaler.fleet, scaler.declared = Group("aws", tmp_path), DECLARED
+    scaler.round()
     assert (hung in instances(), other in instances(), len(instances())) == (is_reached, True, 2)
     assert numbers == ([] if is_reached else [5])

@@ -20,7 +20,7 @@ from freehold.controller import playbooks
 from freehold.controller.fleet import ARRIVING, LEAVING, LOST, PRESENT, Fleet, FleetError, FleetHost, Place, resize
 from freehold.controller.progress import CommandError
 from freehold.lab import Lab
-from freehold.operations.platform.host_autoscaler import TIERS, Follower, Step, Wanted, step
+from freehold.operations.platform.host_autoscaler import TIERS, Step, TierScaler, Wanted, step
 from tests.inventory.conftest import PREFIX, ROOT, run_playbook, variables
 
 # As the lab's.
@@ -210,72 +210,72 @@ class Runs:
 
 
 @pytest.fixture
-def follower(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> Follower:
+def scaler(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> TierScaler:
     """Return what follows for a lab of two declared hosts, whose dead ones answer nobody."""
-    monkeypatch.setattr(Follower, "_read", lambda found: setattr(found, "declared", [*DECLARED]))
-    monkeypatch.setattr(Follower, "_reached", lambda _found, _host: False)
-    return Follower("lab", lab.state)
+    monkeypatch.setattr(TierScaler, "_read", lambda found: setattr(found, "declared", [*DECLARED]))
+    monkeypatch.setattr(TierScaler, "_reached", lambda _found, _host: False)
+    return TierScaler("lab", lab.state)
 
 
 def go_round(
-    follower: Follower, monkeypatch: pytest.MonkeyPatch, wanted: Wanted | None, at: float, runs: Runs | None = None
+    scaler: TierScaler, monkeypatch: pytest.MonkeyPatch, wanted: Wanted | None, at: float, runs: Runs | None = None
 ) -> None:
     """Have it compare once, at a time."""
-    monkeypatch.setattr(follower, "_ask", lambda: wanted)
+    monkeypatch.setattr(scaler, "_ask", lambda: wanted)
     monkeypatch.setattr("freehold.operations.platform.host_autoscaler.time.monotonic", lambda: at)
     monkeypatch.setattr("freehold.operations.platform.host_autoscaler.playbooks.run", runs)
-    follower.round()
+    scaler.round()
 
 
 def test_a_host_that_is_never_ready_is_removed_and_another_tried_after_ever_longer_pauses(
-    follower: Follower, monkeypatch: pytest.MonkeyPatch
+    scaler: TierScaler, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Two runs each; what is there stays."""
-    runs = Runs(follower.fleet, broken="app3")
+    runs = Runs(scaler.fleet, broken="app3")
     tried = []
     for at in range(0, 600, 3):
         before = len(runs.numbers)
-        go_round(follower, monkeypatch, Wanted(3, 4, "", frozenset()), at, runs)
+        go_round(scaler, monkeypatch, Wanted(3, 4, "", frozenset()), at, runs)
         tried += [at] * (len(runs.numbers) - before)
     assert runs.numbers[:3] == [3, 3, 2]
     assert tried == [0, 3, 3, 63, 66, 66, 186, 189, 189, 429, 432, 432]
-    assert follower.fleet.hosts() == {}
+    assert scaler.fleet.hosts() == {}
 
 
-def test_what_cannot_be_had_is_asked_for_ever_less_often(follower: Follower, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_what_cannot_be_had_is_asked_for_ever_less_often(scaler: TierScaler, monkeypatch: pytest.MonkeyPatch) -> None:
     """Each run has the environment's lock."""
-    runs = Runs(follower.fleet)
+    runs = Runs(scaler.fleet)
 
     def refuses(*_: object) -> None:
         runs.numbers.append(0)
-        log = follower.state / "scale.log"
+        log = scaler.state / "scale.log"
         log.write_text("", encoding="utf-8")
         raise CommandError(["scale.yml"], 2, log, "none is available")
 
     for at in range(0, 600, 3):
-        go_round(follower, monkeypatch, Wanted(3, 4, "", frozenset()), at, refuses)  # type: ignore[arg-type]
+        go_round(scaler, monkeypatch, Wanted(3, 4, "", frozenset()), at, refuses)  # type: ignore[arg-type]
     assert len(runs.numbers) == 8
 
 
 def test_one_more_stays_for_a_while_after_a_declared_host_is_back(
-    follower: Follower, monkeypatch: pytest.MonkeyPatch
+    scaler: TierScaler, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A host that starts again and again does not have others come and go."""
-    runs = Runs(follower.fleet)
+    runs = Runs(scaler.fleet)
     for at, dead in ((0, {"app1"}), (100, set()), (200, {"app1"}), (300, set()), (490, set()), (510, set())):
-        go_round(follower, monkeypatch, Wanted(2, 4, "", frozenset(dead)), at, runs)
+        go_round(scaler, monkeypatch, Wanted(2, 4, "", frozenset(dead)), at, runs)
     assert runs.numbers == [3, 2]
-    assert follower.fleet.hosts() == {}
+    assert scaler.fleet.hosts() == {}
 
 
 def test_a_host_that_answers_the_controller_is_not_replaced(
-    follower: Follower, monkeypatch: pytest.MonkeyPatch
+    scaler: TierScaler, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Whatever others say."""
-    runs = Runs(follower.fleet)
-    go_round(follower, monkeypatch, Wanted(3, 4, "", frozenset()), 0, runs)
-    monkeypatch.setattr(follower, "_reached", lambda _host: True)
-    go_round(follower, monkeypatch, Wanted(3, 4, "", frozenset({"app3", "app1"})), 10, runs)
+    runs = Runs(scaler.fleet)
+    go_round(scaler, monkeypatch, Wanted(3, 4, "", frozenset()), 0, runs)
+    monkeypatch.setattr(scaler, "_reached", lambda _host: True)
+    go_round(scaler, monkeypatch, Wanted(3, 4, "", frozenset({"app3", "app1"})), 10, runs)
     assert runs.numbers == [3]
 
 
@@ -290,22 +290,22 @@ def test_read_replicas_are_asked_for_beside_the_data_hosts_and_none_in_the_place
         lambda *_: {host: found | ports for host, found in hosts.items()},
     )
     monkeypatch.setattr("freehold.operations.platform.host_autoscaler.playbooks.log_ins", lambda *_: {})
-    monkeypatch.setattr(Follower, "_reached", lambda _found, _host: False)
-    follower = Follower("lab", lab.state, TIERS[1])
+    monkeypatch.setattr(TierScaler, "_reached", lambda _found, _host: False)
+    scaler = TierScaler("lab", lab.state, TIERS[1])
     asked = []
     runs = lambda *given: asked.append(json.loads(given[-1]))
-    go_round(follower, monkeypatch, Wanted(3, 5, "", frozenset({"data1"})), 0, runs)  # type: ignore[arg-type]
+    go_round(scaler, monkeypatch, Wanted(3, 5, "", frozenset({"data1"})), 0, runs)  # type: ignore[arg-type]
     assert asked == []
-    go_round(follower, monkeypatch, Wanted(4, 5, "", frozenset()), 3, runs)  # type: ignore[arg-type]
+    go_round(scaler, monkeypatch, Wanted(4, 5, "", frozenset()), 3, runs)  # type: ignore[arg-type]
     assert asked == [{"postgres_replicas": 1, "hosts_recorded": True}]
 
 
 def test_nothing_is_done_while_another_playbook_changes_hosts(
-    follower: Follower, monkeypatch: pytest.MonkeyPatch
+    scaler: TierScaler, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Afterwards something else may be missing."""
-    runs = Runs(follower.fleet)
-    file = follower.state / "locks" / "playbook"
+    runs = Runs(scaler.fleet)
+    file = scaler.state / "locks" / "playbook"
     file.parent.mkdir(exist_ok=True)
     holds = "import fcntl, sys; fcntl.lockf(open(sys.argv[1], 'w'), fcntl.LOCK_EX); print(flush=True); sys.stdin.read()"
     with subprocess.Popen(
@@ -315,10 +315,10 @@ def test_nothing_is_done_while_another_playbook_changes_hosts(
     ) as holder:
         assert holder.stdout is not None
         holder.stdout.readline()
-        go_round(follower, monkeypatch, Wanted(3, 4, "", frozenset()), 0, runs)
+        go_round(scaler, monkeypatch, Wanted(3, 4, "", frozenset()), 0, runs)
         assert runs.numbers == []
         holder.communicate()
-    go_round(follower, monkeypatch, Wanted(3, 4, "", frozenset()), 3, runs)
+    go_round(scaler, monkeypatch, Wanted(3, 4, "", frozenset()), 3, runs)
     assert runs.numbers == [3]
 
 

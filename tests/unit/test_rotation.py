@@ -65,7 +65,7 @@ def inventory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     (tmp_path / "password").write_text("of the vault", encoding="utf-8")
     monkeypatch.setenv("ANSIBLE_VAULT_PASSWORD_FILE", str(tmp_path / "password"))
     monkeypatch.setenv(paths.VARIABLE, str(tmp_path))
-    text = secrets.as_yaml(secrets.made_up() | {"valkey_admin_password": "{{ odd }}"})
+    text = secrets.as_yaml(secrets.random_values() | {"valkey_admin_password": "{{ odd }}"})
     command = ["ansible-vault", "encrypt", "--output", str(folder / "group_vars/all/vault.yml")]
     subprocess.run(command, input=text, text=True, check=True, capture_output=True, env=playbooks.environment())
     return folder / "group_vars/all"

@@ -1,4 +1,4 @@
-"""Record how many hosts a tier is to have, that one that was to come or go has done so, or that one is lost."""
+"""Record the number of hosts of a tier, or that a host was added, removed or lost."""
 
 from __future__ import annotations
 

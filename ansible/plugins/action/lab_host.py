@@ -1,4 +1,4 @@
-"""Have or remove one host of the lab on this machine."""
+"""Create, start or remove one host of the lab on this machine."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ class ActionModule(ActionBase):
     _supports_check_mode = True
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        """Return whether anything had to be done."""
+        """Return whether anything changed."""
         result: dict[str, Any] = super().run(tmp, task_vars)
         _, arguments = self.validate_argument_spec(
             {

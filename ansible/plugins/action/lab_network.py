@@ -1,4 +1,4 @@
-"""Have the lab's state folder, SSH key, network and base image on this machine."""
+"""Create the lab's state folder, SSH key, network and base image on this machine."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ class ActionModule(ActionBase):
     _VALID_ARGS = frozenset[str]()
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        """Return whether anything had to be made."""
+        """Return whether anything was created."""
         result: dict[str, Any] = super().run(tmp, task_vars)
         try:
             lab = Lab(str((task_vars or {}).get("lab_name") or lab_name()))

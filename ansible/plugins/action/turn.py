@@ -21,7 +21,7 @@ from ansible_collections.freehold.platform.plugins.plugin_utils.ssh_log_in impor
 from ansible import context
 from ansible.plugins.action import ActionBase
 from freehold import paths
-from freehold.controller.cluster_lock import Order
+from freehold.controller.cluster_lock import LockRequest
 
 DOCUMENTATION = r"""
 module: turn
@@ -63,7 +63,7 @@ class ActionModule(ActionBase):
         playbook = multiprocessing.parent_process()
         process = playbook.pid if playbook and playbook.pid else os.getpid()
         name = Path(context.CLIARGS["args"][0]).name
-        order = Order(
+        request = LockRequest(
             log_ins={host: log_in(host, (task_vars or {})["hostvars"][host]) for host in arguments["hosts"]},
             holder=f"{name} of {getpass.getuser()} on {socket.gethostname()} (process {process})",
             playbook=process,
@@ -73,13 +73,13 @@ class ActionModule(ActionBase):
             ca_file=arguments["ca_file"],
             new_authority=arguments["new_authority"],
         )
-        taken = _start(order)
+        taken = _start(request)
         if taken:
             announce(f"Updated from the hosts: {', '.join(taken)}")
         return result | {"changed": False, "taken": taken}
 
 
-def _start(order: Order) -> list[str]:
+def _start(request: LockRequest) -> list[str]:
     """Start the program, show what it says, and return the files that it took."""
     # Not a pipe: the program outlives this process.
     with tempfile.TemporaryFile("w+") as errors:
@@ -95,7 +95,7 @@ def _start(order: Order) -> list[str]:
         assert program.stdin is not None
         assert program.stdout is not None
         with program.stdin:
-            json.dump(asdict(order), program.stdin)
+            json.dump(asdict(request), program.stdin)
         for answer in map(json.loads, program.stdout):
             if "error" in answer:
                 raise AnsibleActionFail(answer["error"])

@@ -31,7 +31,7 @@ class History:
 
     @property
     def previous(self) -> str:
-        """Return the last image that was another one."""
+        """Return the last image that differs from the current one."""
         return next((change.image for change in reversed(self.changes) if change.image != self.image), "")
 
 

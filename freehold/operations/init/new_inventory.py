@@ -76,7 +76,7 @@ def create(wishes: Wishes) -> None:
         send(receivers[0], wishes.mail, wishes.domain or wishes.inventory)
         notes.print(f"Sent a test alert to {wishes.alerts}.", markup=False)
     texts = {"hosts.yml": hosts(wishes, network, reports), "group_vars/all/main.yml": _with_common(settings)}
-    password = _vault(folder, wishes.inventory, secrets.made_up(with_sample=wishes.sample_shop) | kept)
+    password = _vault(folder, wishes.inventory, secrets.random_values(with_sample=wishes.sample_shop) | kept)
     for name, text in texts.items():
         (folder / name).write_text(text, encoding="utf-8")
     _tell(wishes, network, password)

@@ -28,7 +28,7 @@ class Wanted(NamedTuple):
 
 
 def find(inventory: str, wanted: Wanted) -> list[tuple[str, str, str]]:
-    """Return the lines that are wanted, as time, host and text."""
+    """Return the matching lines, as time, host and text."""
     found = _from_store(inventory, wanted)
     if found is None:
         found = _from_journals(inventory, wanted)
@@ -36,7 +36,7 @@ def find(inventory: str, wanted: Wanted) -> list[tuple[str, str, str]]:
 
 
 def show(inventory: str, wanted: Wanted) -> None:
-    """Print the lines that are wanted."""
+    """Print the matching lines."""
     found = find(inventory, wanted)
     for time, host, text in found:
         console.print(f"{time} {host} {text}", markup=False, highlight=False, soft_wrap=True)
@@ -61,7 +61,7 @@ def _from_store(inventory: str, wanted: Wanted) -> list[tuple[str, str, str]] | 
 
 
 def _query(wanted: Wanted) -> str:
-    """Return the question in LogsQL."""
+    """Return the query in LogsQL."""
     # The field `unit` has no instance, and a service of the platform has a prefix.
     unit, _, instance = wanted.service.removesuffix(".service").partition("@")
     filters = [
@@ -78,7 +78,7 @@ def _quoted(text: str) -> str:
 
 
 def _read(answer: str) -> list[tuple[str, str, str]]:
-    """Return lines in their order, of those in one microsecond too."""
+    """Return the lines in order, also those with the same timestamp."""
     found = set()
     # Not splitlines(): texts may have other signs that end a line.
     for line in map(json.loads, filter(None, answer.split("\n"))):

@@ -56,7 +56,7 @@ class Count:
     max: int
 
     def __str__(self) -> str:
-        """Return it in words."""
+        """Return the count as text."""
         return f"{self.ready} of {self.recorded} ({self.min} to {self.max})"
 
 

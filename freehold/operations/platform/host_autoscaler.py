@@ -26,7 +26,7 @@ from freehold.controller.progress import CommandError, console, phase
 from freehold.lab.ssh import control_path
 
 POLL_SECONDS = 3
-# How old what Amazon told of its group may be.
+# How long the list of an Auto Scaling group is cached.
 GROUP_SECONDS = 30
 GROUP_HOSTS = "app:fleet_leaving"
 NOBODY = "no active autoscaler responds; keeping the current number of hosts"
@@ -42,16 +42,16 @@ REASON_LENGTH = 200
 
 @dataclass(frozen=True)
 class Tier:
-    """Hosts that follow the load."""
+    """A kind of host that is added and removed with the load."""
 
     name: str
     """The group whose hosts the record counts."""
     added: str
-    """The tier of those that come and go."""
+    """The tier of the hosts that scaling adds."""
     variable: str
-    """What ansible/scale.yml is given."""
+    """The variable of ansible/scale.yml that takes their number."""
     policy: str
-    """The variable that says by what they follow."""
+    """The variable with the scaling policy."""
     replaced: bool
     """Whether there is one more host while a declared one is dead.
 
@@ -67,13 +67,13 @@ TIERS = (
 
 @dataclass(frozen=True)
 class Wanted:
-    """What the active autoscaler says of a tier."""
+    """The active autoscaler's decision for a tier."""
 
     hosts: int
     most: int
     reason: str
     dead: frozenset[str] | None
-    """Hosts of which nothing answered anybody for minutes; None where that is not known."""
+    """Hosts that have not responded for minutes, or None if that is unknown."""
 
     @classmethod
     def read(cls, told: dict[str, Any], name: str) -> Wanted | None:
@@ -94,7 +94,7 @@ class Wanted:
 
 @dataclass(frozen=True)
 class Step:
-    """What is to be done: so many hosts, without those that are lost; or nothing, and why."""
+    """The next change: a number of hosts and the lost ones to replace, or the reason for no change."""
 
     number: int
     lost: tuple[str, ...] = ()
@@ -103,7 +103,7 @@ class Step:
 
 
 def step(wanted: Wanted, declared: Sequence[str], added: Sequence[FleetHost], standby: Sequence[str] = ()) -> Step:
-    """Return what must be done, from the hosts that are declared and those that scaling added.
+    """Return the next change, given the declared hosts and those that scaling added.
 
     Dead added hosts are replaced one at a time. A declared host is never removed; while it is dead, there is one host
     more. If several hosts are dead at once, and at least half of all, the network is the more likely cause, so no host
@@ -138,10 +138,10 @@ def step(wanted: Wanted, declared: Sequence[str], added: Sequence[FleetHost], st
 
 
 class Group(Fleet):
-    """App hosts of an Auto Scaling Group: the record is Amazon's, and the inventory reads it."""
+    """App hosts of an Auto Scaling group. AWS keeps their list, and the inventory reads it."""
 
     def __init__(self, inventory: str, state: Path) -> None:
-        """Know nothing yet."""
+        """Start without hosts. `hosts` reads them."""
         super().__init__(state)
         self._inventory = inventory
         self._found: list[FleetHost] = []
@@ -184,12 +184,12 @@ class Group(Fleet):
 
 
 def _state(groups: Sequence[str]) -> str:
-    """Return how far a host is."""
+    """Return the state of a host: arriving, present or leaving."""
     return LEAVING if "fleet_leaving" in groups else ARRIVING if "fleet_arriving" in groups else PRESENT
 
 
-class Follower:
-    """Carries out what the autoscaler decides of one tier, for one inventory."""
+class TierScaler:
+    """Applies the autoscaler's decisions for one tier of an inventory."""
 
     def __init__(self, inventory: str, state: Path, tier: Tier = TIERS[0]) -> None:
         """Read the inventory; raises InventoryError where it cannot be read or has no autoscaler."""
@@ -199,12 +199,12 @@ class Follower:
         self.fleet = Fleet(state)
         self.declared: list[str] = []
         self.standby: list[str] = []
-        # Hosts that count and of which scale.yml is not asked for a number: the data hosts beside read replicas.
+        # Hosts that count for the autoscaler, but not for scale.yml: the data hosts next to read replicas.
         self.others = 0
         self.seen_dead: dict[str, float] = {}
         self._log_ins: dict[str, list[str]] = {}
         self._port = 0
-        self._said: dict[str, str] = {}
+        self._reported: dict[str, str] = {}
         self._reach: dict[str, list[str]] = {}
         self._runs = 0
         self._pause = PAUSE_SECONDS
@@ -235,33 +235,33 @@ class Follower:
         return {host: ssh.with_options(log_in, defaults=options) for host, log_in in found.items()}
 
     def begin(self) -> None:
-        """Say what is followed."""
-        self._tell(
+        """Report the autoscaler's hosts and the tier at the start."""
+        self._report(
             f"following the autoscaler on {', '.join(self._log_ins)} for {self.tier.name} hosts; "
             f"the inventory declares {len(self.declared)}"
         )
 
     def round(self) -> None:
-        """Compare once what is wanted with what there is, and do what is missing."""
+        """Compare the wanted hosts with the existing ones once, and add or remove hosts."""
         wanted = self._ask()
         if wanted is None:
-            self._say("autoscaler", NOBODY)
+            self._report_change("autoscaler", NOBODY)
             return
-        if self._said.get("autoscaler"):
-            self._tell("an autoscaler is active again")
-        self._say("autoscaler", "")
+        if self._reported.get("autoscaler"):
+            self._report("an autoscaler is active again")
+        self._report_change("autoscaler", "")
         try:
             self._compare(self._checked(wanted))
         except playbooks.InventoryError as error:
-            self._say("hosts", str(error))
+            self._report_change("hosts", str(error))
         else:
-            self._say("hosts", "")
+            self._report_change("hosts", "")
 
     def _compare(self, wanted: Wanted) -> None:
         next_step = self._step(wanted)
-        self._say("number", next_step.remark)
+        self._report_change("number", next_step.remark)
         busy = next_step.needed and self._busy()
-        self._say("others", "waiting for another playbook that is changing these hosts" if busy else "")
+        self._report_change("others", "waiting for another playbook that is changing these hosts" if busy else "")
         if not next_step.needed:
             self._runs, self._pause, self._not_before = 0, PAUSE_SECONDS, 0.0
         elif not busy and time.monotonic() >= self._not_before:
@@ -288,14 +288,14 @@ class Follower:
         return replace(wanted, dead=frozenset(dead | returned))
 
     def _reached(self, host: str) -> bool:
-        """Return whether a host that others take for dead can be logged in to."""
+        """Return whether a host that the autoscaler reports as dead accepts an SSH login."""
         try:
             if host not in self._reach:
                 self._reach |= self._commands(host)
         except playbooks.InventoryError:
             return False
         reached = ssh.ask(self._reach[host], "true", seconds=ANSWER_SECONDS).returncode != ssh.NOT_REACHED
-        self._say(
+        self._report_change(
             host, f"{host} has no metrics but accepts SSH logins, so it does not count as dead" if reached else ""
         )
         return reached
@@ -320,7 +320,7 @@ class Follower:
             f"with a substitute for {name}" for name in sorted((wanted.dead or frozenset()) & set(self.declared))
         ]
         number = f"scaling to {next_step.number} {self.tier.name} hosts ({wanted.reason})"
-        self._tell(", ".join([number, *changes]))
+        self._report(", ".join([number, *changes]))
         try:
             self.fleet.lose(self.tier.added, next_step.lost)
         except playbooks.InventoryError:
@@ -333,25 +333,25 @@ class Follower:
         took = f"after {time.monotonic() - started:.0f} s"
         there = ", ".join([*self.declared, *(host.name for host in hosts if host.state == PRESENT)])
         if not self._step(replace(wanted, dead=(wanted.dead or frozenset()) - set(next_step.lost))).needed:
-            self._tell(f"done {took}. The {self.tier.name} hosts are {there}{'. ' + problem if problem else ''}")
+            self._report(f"done {took}. The {self.tier.name} hosts are {there}{'. ' + problem if problem else ''}")
             return
         self._runs += 1
-        self._tell(f"not complete {took}. The {self.tier.name} hosts are {there}. {problem}")
+        self._report(f"not complete {took}. The {self.tier.name} hosts are {there}. {problem}")
         # A data tier's may have been copying all the time: it is there when a later run finds it ready.
         arriving = [host.name for host in hosts if host.state == ARRIVING and self.tier.replaced]
         if self._runs < RUNS:
             self._not_before = time.monotonic() + POLL_SECONDS
         else:
             if arriving:
-                self._tell(f"removing {', '.join(arriving)}, which did not become ready")
+                self._report(f"removing {', '.join(arriving)}, which did not become ready")
                 self._scale(next_step.number - len(arriving), "autoscale-removal")
-            self._tell(f"trying again in {self._pause} s")
+            self._report(f"trying again in {self._pause} s")
             self._runs, self._not_before = 0, time.monotonic() + self._pause
             self._pause = min(2 * self._pause, LONGEST_PAUSE_SECONDS)
         self._read()  # hosts may have been declared since
 
     def _scale(self, number: int, log: str) -> str:
-        """Run scale.yml and return what went wrong: a host that does not answer is no failure of those that do."""
+        """Run scale.yml and return its error. An unreachable host does not fail the run for the others."""
         try:
             with phase("scale") as current:
                 more = json.dumps({self.tier.variable: number - self.others, "hosts_recorded": True})
@@ -361,7 +361,7 @@ class Follower:
         return ""
 
     def _ask(self) -> Wanted | None:
-        """Return what the active autoscaler says, None where none does."""
+        """Return the decision of the active autoscaler, or None if none is active."""
         for host, command in list(self._log_ins.items()):
             asked = ssh.ask(
                 command, f"curl -sS --max-time 2 http://127.0.0.1:{self._port}/hosts", seconds=ANSWER_SECONDS
@@ -371,7 +371,7 @@ class Follower:
             try:
                 wanted = Wanted.read(json.loads(asked.stdout), self.tier.name)
             except (AttributeError, KeyError, TypeError, ValueError) as error:
-                self._say(host, f"the autoscaler on {host} sent an invalid response: {error!r}")
+                self._report_change(host, f"the autoscaler on {host} sent an invalid response: {error!r}")
                 continue
             if wanted is not None:
                 # The next question goes there first.
@@ -379,21 +379,21 @@ class Follower:
                 return wanted
         return None
 
-    def _say(self, what: str, remark: str) -> None:
-        """Tell what is unlike what was told last of the same matter."""
-        if remark and remark != self._said.get(what):
-            self._tell(remark)
-        self._said[what] = remark
+    def _report_change(self, what: str, remark: str) -> None:
+        """Report a remark if it differs from the last one on the same subject."""
+        if remark and remark != self._reported.get(what):
+            self._report(remark)
+        self._reported[what] = remark
 
-    def _tell(self, text: str) -> None:
-        """Say it here, and in the journal of an ops host, where all other decisions stand."""
+    def _report(self, text: str) -> None:
+        """Print a line, and write it to the journal of an ops host, next to the autoscaler's decisions."""
         console.print(f"{time.strftime('%H:%M:%S')} {text}", markup=False, highlight=False, soft_wrap=True)
         for command in list(self._log_ins.values())[:1]:
             ssh.ask(command, "logger", f"make autoscale: {' '.join(text.split())}", seconds=ANSWER_SECONDS)
 
 
-def follow(inventory: str, state: Path) -> None:
-    """Follow the autoscaler until this process ends.
+def run(inventory: str, state: Path) -> None:
+    """Apply the decisions of the autoscaler until this process ends.
 
     Raises InventoryError if another process on this machine already does this for the inventory.
     """
@@ -409,17 +409,17 @@ def follow(inventory: str, state: Path) -> None:
                 "To stop it, first find its process: pgrep -af 'freehold autoscale'"
             ) from None
         found = next(iter(playbooks.variables(inventory, "all", *(tier.policy for tier in TIERS)).values()))
-        followers = [Follower(inventory, state, tier) for tier in TIERS if found[tier.policy]]
-        if not followers:
+        scalers = [TierScaler(inventory, state, tier) for tier in TIERS if found[tier.policy]]
+        if not scalers:
             raise playbooks.InventoryError(
                 f"inventories/{inventory}: {' and '.join(tier.policy for tier in TIERS)} are empty, so the number of "
                 "hosts does not follow the load. Set one in group_vars/all and run "
                 f"`{hint('converge', inventory=inventory)}`. "
                 "docs/how-to/scale.md has examples."
             )
-        for follower in followers:
-            follower.begin()
+        for scaler in scalers:
+            scaler.begin()
         while True:
-            for follower in followers:
-                follower.round()
+            for scaler in scalers:
+                scaler.round()
             time.sleep(POLL_SECONDS)

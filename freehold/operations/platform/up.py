@@ -1,4 +1,4 @@
-"""`make up`: from whatever there is to a running system, one phase after the other.
+"""`up`: build a running system from any starting point, one phase after the other.
 
 Each phase looks first whether its work is done, so that an interrupted run goes on where it stopped.
 """
@@ -36,7 +36,7 @@ HEALTHY_SECONDS = 300
 
 @dataclass
 class Run:
-    """One run: what it works on, and what it tells afterwards."""
+    """The inventory of one run, and the results for its report."""
 
     inventory: str
     started: float
@@ -51,11 +51,11 @@ class Run:
 
     @property
     def is_lab(self) -> bool:
-        """Return whether the hosts are ours to make; other inventories name hosts that exist."""
+        """Return whether this command creates the hosts. Other inventories name existing servers."""
         return self.inventory == LAB_INVENTORY
 
     @property
-    def is_made_here(self) -> bool:
+    def has_local_secrets(self) -> bool:
         """Return whether secrets and images are made on this machine for this environment alone."""
         return secrets.file(self.inventory) is not None
 
@@ -75,7 +75,7 @@ class Run:
     @property
     def deploys_shop(self) -> bool:
         """Return whether each new image of the shop is deployed. In production, that is the operator's decision."""
-        return self.is_made_here and self.has_shop
+        return self.has_local_secrets and self.has_shop
 
     @cached_property
     def state(self) -> Path:
@@ -87,7 +87,7 @@ class Run:
         return self.state / "log" / f"{name}.log"
 
     def phase(self, name: str, work: Callable[[Run, Phase], None]) -> None:
-        """Do one phase and keep its time."""
+        """Run one phase and record its duration."""
         with phase(name) as current:
             work(self, current)
         self.phases.append({"name": name, "seconds": round(current.seconds, 1)})
@@ -125,7 +125,7 @@ def _secrets(run: Run, current: Phase) -> None:
 
 
 def _service_image(run: Run, current: Phase) -> None:
-    if not run.is_made_here and not run.has_shop:
+    if not run.has_local_secrets and not run.has_shop:
         current.text = "not needed: the inventory has no order service"
         return
     command = [sys.executable, "-m", "freehold.app_image", "build", str(run.state)]
@@ -214,7 +214,7 @@ def _healthy(run: Run, current: Phase) -> None:
             return
 
 
-def _prove(run: Run, current: Phase) -> None:
+def _test_site(run: Run, current: Phase) -> None:
     """Test the site as users reach it. On new servers, its name often leads to the previous site, or nowhere."""
     try:
         (_smoke if run.has_shop else _healthy)(run, current)
@@ -234,7 +234,7 @@ def _prepare(run: Run) -> None:
     with ahead(partial(_artifacts, run)) as wait_for_artifacts:
         if run.is_lab:
             run.phase("base image", _base_image)
-        if run.is_made_here:
+        if run.has_local_secrets:
             run.phase("secrets", _secrets)
         run.phase("service image", _service_image)
         run.phase("validate", _validate)
@@ -242,12 +242,12 @@ def _prepare(run: Run) -> None:
 
 
 def prepare(inventory: str) -> None:
-    """Have all that the hosts get from this machine, and the inventory checked; no host has to exist."""
+    """Build the files that the hosts download, and check the inventory. No host has to exist."""
     _prepare(Run(inventory, time.time()))
 
 
 def up(inventory: str, *, recover: bool = False, as_of: int = 0) -> None:
-    """Build or finish what the inventory describes, prove it, and say how to use it.
+    """Build or finish the system of an inventory, test it, and print how to use it.
 
     With `recover`, empty hosts get their data from the off-site storage of the backups, `as_of` a time if it is not 0.
     """
@@ -267,10 +267,10 @@ def up(inventory: str, *, recover: bool = False, as_of: int = 0) -> None:
     if run.deploys_shop:
         run.phase("deploy", _deploy)
     converge.deploy_changed(inventory, run.deploys)
-    run.phase("smoke", _prove)
+    run.phase("smoke", _test_site)
     seconds = round(time.time() - started, 1)
     _report(run, seconds)
-    _card(run, seconds)
+    _print_summary(run, seconds)
 
 
 def _report(run: Run, seconds: float) -> None:
@@ -294,7 +294,7 @@ def _edge(inventory: str) -> dict[str, Any]:
 
 
 def _is_hidden(inventory: str) -> bool:
-    """Return whether the site has a private address, and this machine reaches an edge host by another than its own."""
+    """Return whether the site has a private address, and this machine reaches the edge hosts by other addresses."""
     edge = _edge(inventory)
     return edge["ansible_host"] not in ("", edge["address"]) and bool(private_address(inventory, edge["topology_url"]))
 
@@ -317,7 +317,7 @@ def order_command(inventory: str, authority: Path) -> str:
     )
 
 
-def _card(run: Run, seconds: float) -> None:
+def _print_summary(run: Run, seconds: float) -> None:
     state = paths.short(run.state)
     next_ones = [
         hint("status", inventory=run.inventory),
@@ -338,7 +338,7 @@ def _card(run: Run, seconds: float) -> None:
     if len(run.hosts) == 1:
         lines += ["", "There is no failover, because everything is on one host."]
     lines += ["", f"CA certificate:      {state}/pki/ca.crt"]
-    lines += [f"Secrets:             {state}/secrets.yml"] if run.is_made_here else []
+    lines += [f"Secrets:             {state}/secrets.yml"] if run.has_local_secrets else []
     lines += [f"Skipped:             {skip['name']}: {skip['reason']}" for skip in run.skipped]
     lines += ["", f"Next: {'   '.join(next_ones)}"]
     console.print("\n".join(lines), markup=False)

@@ -120,7 +120,7 @@ def _plan(inventory: str, vault: Vault) -> tuple[dict[str, dict[str, str]], dict
     names = (*WAYS, *KEPT, *shop.OTHERS.values(), *EARLIER.values(), "topology_services")
     hosts = list(playbooks.variables(inventory, "all", *names).values())
     services = hosts[0]["topology_services"]
-    new, plan = secrets.made_up(), {}
+    new, plan = secrets.random_values(), {}
     kept = {name: why for name, why in KEPT.items() if hosts[0][name]}
 
     def is_in_vault(name: str) -> bool:
