@@ -8,11 +8,11 @@
   hosts: all
   become: true
   gather_facts: false
-  vars_files: [../roles/base/vars/main.yml, ../roles/base/vars/units.yml]
+  vars_files: [../roles/base/vars/main.yml]
   vars:
     # These may use the platform's ports on a host where the platform is installed. On other hosts nothing may.
     __preflight_own_units: >-
-      ^({{ __base_platform_units | flatten | join('|') | replace('.', '[.]') | replace('*', '.*') }})$
+      ^({{ topology_components.stop_order | flatten | join('|') | replace('.', '[.]') | replace('*', '.*') }})$
     # Volumes on AWS always have the size that was requested, and site.yml mounts them.
     __preflight_volumes: >-
       {{ ([{'size_mb': disk_mb, 'paths': ['/var/lib']}] if disk_mb is defined else [])

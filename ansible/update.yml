@@ -72,9 +72,7 @@
           {{ (dict(groups['all'] | zip(groups['all'] | map('extract', hostvars, '__update_found')))
               | freehold.platform.update_plan(groups['postgres'], security | default(false) | bool)
              )[inventory_hostname] | combine({'due': inventory_hostname == drain} if drain is defined else {}) }}
-        __update_has_proxy: >-
-          {{ group_names | intersect(['app', 'identity', 'registry', 'jaeger', 'loki', 'grafana', 'autoscaler'])
-             | length > 0 }}
+        __update_has_proxy: "{{ group_names | intersect(topology_components.groups.host_proxy) | length > 0 }}"
 
     - name: Find the hosts that are not back from an earlier update
       ansible.builtin.group_by:
@@ -138,7 +136,6 @@
   gather_facts: false
   any_errors_fatal: true
   serial: 1
-  vars_files: [../roles/base/vars/units.yml]
   roles:
     - role: topology
   tasks:
@@ -164,7 +161,7 @@
         state: prepared
         drain: "{{ drain is defined }}"
         packages: "{{ __update_plan.packages }}"
-        units: "{{ __base_platform_units }}"
+        units: "{{ topology_components.stop_order }}"
 
     - name: Update the host
       block:
@@ -179,7 +176,7 @@
           freehold.platform.host_update:
             state: installed
             packages: "{{ __update_plan.packages }}"
-            units: "{{ __base_platform_units }}"
+            units: "{{ topology_components.stop_order }}"
           register: __update_installed
 
         - name: Reboot

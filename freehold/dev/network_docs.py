@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any
 
@@ -11,6 +10,8 @@ import yaml
 from freehold import paths
 from freehold.controller import specs
 from freehold.dev.markdown import fill, head, row
+from freehold.model import components
+from freehold.model.components import PORTS
 
 PAGE = paths.HOME / "docs/reference/network.md"
 EXAMPLE = paths.SOURCES / "inventories" / "example" / "hosts.yml"
@@ -20,10 +21,8 @@ SOURCES = {"any": "everybody", "controller": "controller"}
 def page() -> str:
     """Return the page with tables that match the access matrix."""
     topology = specs.read(paths.ROLES / "topology").defaults
-    optional = [
-        {**line, "why": f"{line['why']}, with `{line['with']}`"} for line in topology["topology_optional_access"]
-    ]
-    access = topology["topology_access"] + optional
+    optional = [{**line, "why": f"{line['why']}, with `{line['with']}`"} for line in components.optional_access(PORTS)]
+    access = components.access(PORTS, PORTS["ssh"]) + optional
     tables: dict[str, Callable[..., Iterator[str]]] = {"servers": _servers, "connections": _connections}
     return fill(PAGE, lambda name: tables[name](access, topology["topology_tiers"]))
 
@@ -65,9 +64,7 @@ def _ports(access: Iterable[Mapping[str, Any]]) -> str:
     """Return the protocols and ports of rows."""
     found: dict[str, set[str]] = {}
     for line in access:
-        # The template for SSH starts with the port of every host.
-        ports = re.findall(r"\d+", line["ports"])[:1] if isinstance(line["ports"], str) else line["ports"]
-        found.setdefault(line.get("protocol", "tcp").upper(), set()).update(map(str, ports))
+        found.setdefault(line.get("protocol", "tcp").upper(), set()).update(map(str, line["ports"]))
     return "; ".join(
         f"{protocol} {', '.join(sorted(ports, key=lambda port: int(port.partition('-')[0])))}".strip()
         for protocol, ports in sorted(found.items())

@@ -11,7 +11,8 @@ import yaml
 from jinja2 import Environment
 
 from freehold import paths
-from freehold.operations.monitoring import probe
+from freehold.model import components
+from freehold.operations.monitoring import status
 
 UNIT_FILE = re.compile(r"""src'?: '?([\w.-]+)'?,\s+'?dest'?: '?/etc/systemd/system/([\w@-]+\.service)(\.d/)?""")
 # They listen on no port, and must keep working while an update stops the others.
@@ -35,14 +36,9 @@ def installed() -> list[str]:
     return sorted(found - UNTOUCHED - FOLLOWERS - DEBIAN)
 
 
-def variables(file: str) -> dict[str, Any]:
-    """Return the variables of a playbook's plays, with those of their files."""
-    found: dict[str, Any] = {}
-    for play in yaml.safe_load((paths.HOME / "ansible" / file).read_text(encoding="utf-8")):
-        for name in play.get("vars_files", []):
-            found |= yaml.safe_load((paths.HOME / "ansible" / name).read_text(encoding="utf-8"))
-        found |= play.get("vars", {})
-    return found
+def playbook(file: str) -> list[dict[str, Any]]:
+    """Return the plays of a playbook."""
+    return list(yaml.safe_load((paths.HOME / "ansible" / file).read_text(encoding="utf-8")))
 
 
 def test_the_search_finds_units_of_every_form() -> None:
@@ -51,7 +47,7 @@ def test_the_search_finds_units_of_every_form() -> None:
 
 def test_preflight_takes_no_server_of_the_platform_for_a_stranger() -> None:
     """Otherwise a second `freehold up` stops at a port that the platform itself uses."""
-    given = variables("preflight.yml")
+    given = playbook("preflight.yml")[0]["vars"] | {"topology_components": {"stop_order": components.stop_order()}}
     jinja = Environment()  # noqa: S701
     jinja.filters["flatten"] = lambda lists: [one for inner in lists for one in inner]
     own = re.compile(jinja.from_string(given["__preflight_own_units"]).render(given))
@@ -60,11 +56,22 @@ def test_preflight_takes_no_server_of_the_platform_for_a_stranger() -> None:
 
 
 def test_an_update_stops_every_server() -> None:
-    patterns = [pattern for stage in variables("update.yml")["__base_platform_units"] for pattern in stage]
+    patterns = [pattern for stage in components.stop_order() for pattern in stage]
     assert [unit for unit in installed() if not any(fnmatch(unit, pattern) for pattern in patterns)] == []
 
 
 @pytest.mark.parametrize("unit", installed())
 def test_status_shows_every_server(unit: str) -> None:
-    patterns = [*probe.PARTS.values(), *(f"{name}.service" for name in (*probe.SERVICES, *probe.SCALING)), *AUXILIARY]
+    patterns = [*(one.partition(":")[0] for one in status.SHOWN_UNITS.split(",")), *AUXILIARY]
     assert any(fnmatch(unit, pattern) for pattern in patterns)
+
+
+def test_site_runs_each_component_on_its_groups() -> None:
+    """Patterns of plays cannot come from `topology_components`, because validate.yml reads them as text."""
+    found: dict[str, set[str]] = {}
+    for play in playbook("site.yml")[1:]:
+        hosts = [play["hosts"]] if isinstance(play["hosts"], str) else play["hosts"]
+        for role in play.get("roles", []):
+            found.setdefault(role["role"], set()).update(one for one in hosts if not one.startswith("!"))
+    stated = {name: set(component.groups) for name, component in components.COMPONENTS.items() if name in found}
+    assert stated == {name: groups for name, groups in found.items() if name not in ("backup", "firewall", "pki")}

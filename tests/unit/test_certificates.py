@@ -21,6 +21,8 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
+from freehold.model import components
+
 ROOT = Path(__file__).resolve().parent.parent.parent
 PROGRAM = ROOT / "ansible/plugins/module_utils/served_certificates.py"
 # They show their certificate to others, and present none at a port.
@@ -43,7 +45,7 @@ TASKS = certificate_tasks()
 def test_a_renewed_certificate_is_read(name: str) -> None:
     """`--tags certificates` runs the task and the handlers that it notifies, and nothing else."""
     assert "certificates" in TASKS[name]["tags"]
-    ports = yaml.safe_load((ROOT / "roles/topology/defaults/main.yml").read_text())["topology_certificate_ports"]
+    ports = components.certificate_ports(components.PORTS)
     assert (name in ports) == (name not in CLIENTS)
     if name not in CLIENTS | NEED_NO_RELOAD:
         assert TASKS[name].get("notify"), f"nobody has {name} read its new certificate"

@@ -18,6 +18,7 @@ from freehold.compose import document, entries, grants, origin, record, report, 
 from freehold.compose.inventory import GRANTS, Inventory
 from freehold.compose.plan import Plan, make
 from freehold.controller import specs
+from freehold.model import components
 from freehold.model.needs import KINDS
 from freehold.model.section import keys
 
@@ -135,9 +136,7 @@ def test_each_key_is_judged_or_concerns_only_the_service() -> None:
     judged = {key.partition(".")[0] for key in uses.KEYS} | {"routes"}
     assert {*entries.REPLACING, *entries.COMBINED} == judged | set(ONLY_ITS_OWN.split())
     assert {kind for kind, need in KINDS.items() if "name" in keys(need)} <= set(grants.OWNED)
-    assert set(grants.FREE["egress"].split()) == set(
-        specs.read(paths.ROLES / "topology").defaults["topology_endpoints"]
-    )
+    assert set(grants.FREE["egress"].split()) == set(components.endpoints(components.PORTS))
 
 
 @pytest.mark.parametrize("name", ["billing", "identity"])

@@ -10,8 +10,7 @@ from ansible_collections.freehold.platform.plugins.filter.needs import all_needs
 from ansible_collections.freehold.platform.plugins.filter.service_defaults import with_defaults
 from ansible_collections.freehold.platform.plugins.filter.service_files import service_files
 
-from freehold import paths
-from freehold.controller import specs
+from freehold.model import components
 from freehold.model.needs import KINDS
 from freehold.model.needs.valkey import own_valkeys
 from freehold.model.passwords import needs_users
@@ -36,7 +35,7 @@ def given(one: dict[str, Any], secret: str = "old", step: object = None, **exter
         "secret": secret,
         "rotation": step or {},
         "domain": "internal",
-        "ports": specs.read(paths.ROLES / "topology").defaults["topology_ports"],
+        "ports": components.PORTS,
         "url": URL,
         "issuer": f"{URL}/auth/realms/shop",
         "bucket_keys": {one["name"]: "key"},
@@ -47,7 +46,7 @@ def given(one: dict[str, Any], secret: str = "old", step: object = None, **exter
 
 
 def test_each_need_leads_to_an_endpoint_at_the_host_proxy() -> None:
-    endpoints = specs.read(paths.ROLES / "topology").defaults["topology_endpoints"]
+    endpoints = components.endpoints(components.PORTS)
     egress = service(needs=EVERYTHING)["egress"]
     assert [endpoints[name]["gateway"] for name in egress] == [True] * len(EVERYTHING)
 

@@ -236,3 +236,13 @@ def test_an_edge_host_without_a_valid_public_certificate_is_named(answer: object
     """Also one that gets no users now, and would after a failover."""
     found = status.summarise("lab", HOSTS, ANSWERS | {"ops1": ANSWERS["ops1"] | {"public_certificate": answer}})
     assert found.problems == problems
+
+
+@pytest.mark.parametrize(("started", "shown"), [("haproxy", True), ("host-proxy", True), ("valkey-server", False)])
+def test_a_version_is_shown_where_the_platform_uses_the_package(
+    monkeypatch: pytest.MonkeyPatch, started: str, shown: bool
+) -> None:
+    installed = subprocess.CompletedProcess([], 0, "haproxy installed 3.0.11-1\nvalkey-server installed 8.1.1-3\n")
+    monkeypatch.setattr(subprocess, "run", lambda *_, **__: installed)
+    packages = dict(one.split(":") for one in status.SHOWN_UNITS.split(","))
+    assert probe.versions([f"{started}.service"], packages) == ({"haproxy": "3.0.11"} if shown else {})

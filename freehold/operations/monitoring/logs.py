@@ -11,8 +11,6 @@ from freehold.controller import playbooks
 from freehold.controller.progress import console, notes
 from freehold.errors import NoAnswerError, WrongValueError
 
-QUERY = "http://127.0.0.1:9428/select/logsql/query"
-
 
 class Wanted(NamedTuple):
     """The log lines to show: those of a service and a host, with a text, and not older than `since`.
@@ -46,12 +44,13 @@ def show(inventory: str, wanted: Wanted) -> None:
 
 def _from_store(inventory: str, wanted: Wanted) -> list[tuple[str, str, str]] | None:
     """Return the lines of the first VictoriaLogs that answers, as time, host and text; None where none does."""
-    hosts = playbooks.variables(inventory, "all", "topology_loki_hosts")
-    keepers = next(iter(hosts.values()))["topology_loki_hosts"] or []
+    first = next(iter(playbooks.variables(inventory, "all", "topology_loki_hosts", "topology_ports").values()))
+    keepers = first["topology_loki_hosts"] or []
+    url = f"http://127.0.0.1:{first['topology_ports']['victorialogs']}/select/logsql/query"
     # Percent-encoded, so that no shell or template on the way interprets it.
     question = urlencode({"query": _query(wanted), "start": wanted.since, "limit": wanted.lines})
     for keeper in keepers:
-        said = playbooks.ask(inventory, keeper, "ansible.builtin.command", f"curl -sSf -m 30 '{QUERY}?{question}'")
+        said = playbooks.ask(inventory, keeper, "ansible.builtin.command", f"curl -sSf -m 30 '{url}?{question}'")
         answer = said.get(keeper, {})
         if answer.get("unreachable") or answer.get("rc", 1):
             notes.print(f"{keeper}: VictoriaLogs does not answer", markup=False)

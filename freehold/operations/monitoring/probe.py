@@ -30,30 +30,6 @@ SPREAD = "/etc/valkey/spread.json"
 STORES = {"valkey": SPREAD, "rabbitmq": "/etc/rabbitmq/rabbitmq.conf"}
 OPEN_VOLUME = "/var/lib/freehold-volumes/{}/open"
 OWN_VALKEYS = "/etc/valkey/own/*.server.conf"
-# Debian's package of each part, and the unit that its role enables. Hosts can have packages that they do not use.
-PARTS = {
-    "etcd-server": "etcd.service",
-    "patroni": "patroni.service",
-    "pgbouncer": "pgbouncer.service",
-    "valkey-server": "freehold-valkey.target",
-    "rabbitmq-server": "rabbitmq-server.service",
-    "python3-swift": "swift.service",
-    "docker-registry": "docker-registry.service",
-    "podman": "freehold-prune-images.timer",
-    "haproxy": "h*proxy.service",  # haproxy at the edge, host-proxy elsewhere
-    "keepalived": "keepalived.service",
-    "prometheus": "prometheus.service",
-    "prometheus-alertmanager": "prometheus-alertmanager.service",
-    "prometheus-node-exporter": "prometheus-node-exporter.service",
-    "syslog-ng-core": "syslog-ng.service",
-}
-# Services of parts that Debian does not have, and those with another name than the unit above.
-SERVICES = (
-    *("keycloak", "jaeger", "victorialogs", "oauth2-proxy", "openbao", "grafana", "valkey-*", "swift-gateway"),
-    *("waf", "edge-cache", "edge-dns", "edge-bgp", "public-certificate", "edge-majority", "database-quota"),
-)
-
-SCALING = ("freehold-autoscaler", "freehold-replicas")
 # `or` drops rows on its right whose labels are on its left too. It compares the metric's name only where `on` has it.
 COUNTS = (
     "max by (__name__, service, tier) "
@@ -213,9 +189,10 @@ def enabled() -> list[str]:
     return [line["unit_file"] for line in listed]
 
 
-def versions(started: list[str]) -> dict[str, str]:
-    """Return the versions of the parts that run here, as their authors count them, by the units that start at boot."""
-    parts = dict(PARTS)
+def versions(started: list[str], packages: dict[str, str]) -> dict[str, str]:
+    """Return the versions of the components whose units start at boot. A host can have unused packages."""
+    # If two units share a package, one that starts is enough.
+    parts = {packages[unit]: unit for unit in sorted(packages, key=started.__contains__) if packages[unit]}
     if os.path.exists(PATRONI):
         # After an upgrade, a host has two major versions.
         with open(PATRONI, encoding="utf-8") as file:
@@ -257,10 +234,8 @@ def restart() -> dict[str, Any]:
     return found
 
 
-def units(started: list[str]) -> dict[str, str]:
+def units(started: list[str], patterns: list[str]) -> dict[str, str]:
     """Return the state of each unit that the platform runs here, and of every unit that failed."""
-    patterns = {unit for unit in PARTS.values() if unit.endswith(".service")}
-    patterns |= {f"{name}.service" for name in (*SERVICES, *SCALING)}
     listed = json.loads(run("systemctl", "list-units", "--type=service", "--all", "--output=json"))
     return crashing() | {
         line["unit"].removesuffix(".service"): line["sub"] if line["active"] == "active" else line["active"]
@@ -286,12 +261,13 @@ def crashing() -> dict[str, str]:
     }
 
 
-def status(vip: str = "") -> dict[str, Any]:
-    """Return all that this host can say of itself and of what it is a part of."""
+def status(shown: str, etcd_port: str, vip: str = "") -> dict[str, Any]:
+    """Return the state of this host and its clusters. `shown` has UNIT:PACKAGE for each unit, with commas."""
+    packages = dict(one.split(":") for one in shown.split(","))
     started = enabled()
-    known = versions(started)
-    answers: dict[str, Any] = {"versions": known, "units": tell(units, started), "updates": tell(updates)}
-    answers["restart"] = tell(restart)
+    known = versions(started, packages)
+    answers: dict[str, Any] = {"versions": known, "units": tell(units, started, [*packages])}
+    answers |= {"updates": tell(updates), "restart": tell(restart)}
     answers["unconfigured"] = [store for store, file in STORES.items() if not os.path.exists(file)]
     if os.path.exists(SPREAD):
         with open(SPREAD, encoding="utf-8") as file:
@@ -306,7 +282,7 @@ def status(vip: str = "") -> dict[str, Any]:
     if "patroni" in known:
         answers["patroni"] = tell(patroni)
     if "etcd-server" in known:
-        answers["etcd"] = tell(etcd, "https://127.0.0.1:2379")
+        answers["etcd"] = tell(etcd, f"https://127.0.0.1:{etcd_port}")
     if "rabbitmq-server" in known:
         answers["rabbitmq"] = tell(rabbitmq)
     if "prometheus" in known:
@@ -364,7 +340,7 @@ def service(name: str, *needs: str) -> dict[str, Any]:
     named = dict(need.split(":") for need in needs)
     if "postgres" in named and os.path.exists(PATRONI):
         answers["postgres"] = tell(database, named["postgres"])
-    if "rabbitmq" in named and PARTS["rabbitmq-server"] in enabled():
+    if "rabbitmq" in named and "rabbitmq-server.service" in enabled():
         answers["rabbitmq"] = tell(queues, named["rabbitmq"])
     if "encryption" in named and os.path.exists(OPENBAO):
         answers["encryption"] = tell(openbao)

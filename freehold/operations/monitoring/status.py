@@ -14,9 +14,11 @@ from rich.table import Table
 from freehold.controller import playbooks
 from freehold.controller.progress import console
 from freehold.errors import FAILED, NO_ANSWER
+from freehold.model import components
 from freehold.operations.backup import recovery_sheet
 
 PROBE = Path(__file__).with_name("probe.py")
+SHOWN_UNITS = ",".join(f"{unit.name}:{unit.package}" for unit in components.UNITS if unit.is_shown)
 NO_RECEIVERS = "nobody: alertmanager_receivers is empty, see docs/how-to/alerts.md"
 SWITCH = "alertmanager_dead_mans_switch_url"
 NO_SWITCH = "none: nobody notices if the alerts fail. Set alertmanager_dead_mans_switch_url, see docs/how-to/alerts.md"
@@ -104,9 +106,10 @@ def show(inventory: str, *, as_json: bool = False) -> int:
 def read(inventory: str) -> Status:
     """Return what the hosts of an inventory report."""
     names = ("address", "zone", "group_names", "topology_vip", "topology_state_dir", "alertmanager_receivers")
-    variables = playbooks.variables(inventory, "all", *names, SWITCH, *recovery_sheet.VARIABLES)
-    vip = next(iter(variables.values()))["topology_vip"]
-    status = summarise(inventory, variables, ask(inventory, "status", *filter(None, [vip])))
+    variables = playbooks.variables(inventory, "all", *names, "topology_ports", SWITCH, *recovery_sheet.VARIABLES)
+    first = next(iter(variables.values()))
+    words = (SHOWN_UNITS, str(first["topology_ports"]["etcd_client"]), first["topology_vip"])
+    status = summarise(inventory, variables, ask(inventory, "status", *filter(None, words)))
     if status.idle_stores:
         found = next(iter(playbooks.variables(inventory, "app[0]", "topology_unused_stores").values()))
         needed = set(status.idle_stores) - {store["name"] for store in found["topology_unused_stores"]}

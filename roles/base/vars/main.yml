@@ -20,7 +20,7 @@ __base_bare_tiers: >-
 __base_shared_addresses: >-
   {{ topology_addresses | dict2items | groupby('value') | selectattr('1.1', 'defined') | map('first') }}
 # The roles of these groups run late, so their hosts are refused here, before anything has changed.
-__base_x86_groups: "{{ ['grafana', 'jaeger', 'loki'] | select('in', group_names) }}"
+__base_x86_groups: "{{ topology_components.x86_groups | select('in', group_names) }}"
 __base_architecture: "{{ ansible_facts['architecture'] | default('x86_64') }}"
 __base_name: "{{ inventory_hostname }}"
 __base_namesakes: >-

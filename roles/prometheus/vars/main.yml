@@ -23,7 +23,7 @@ __prometheus_jobs:
     params: "{{ __prometheus_haproxy }}"
     keep: "{{ __prometheus_haproxy_keep }}"
   - name: host_proxy
-    groups: [app, identity, registry, jaeger, loki, autoscaler]
+    groups: "{{ topology_components.groups.host_proxy }}"
     params: "{{ __prometheus_haproxy }}"
     keep: "{{ __prometheus_haproxy_keep }}"
   - name: etcd

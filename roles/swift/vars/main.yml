@@ -75,5 +75,5 @@ __swift_rules:
       {{ __swift_quotas | join(', ') }}).
   - that: topology_storage_hosts | length == 0 or __swift_closed_ports | length == 0
     msg: >-
-      topology_access must open port {{ __swift_closed_ports | join(' and ') }} for buckets. Copy the rows with these
-      ports from roles/topology/defaults/main.yml.
+      topology_access must open port {{ __swift_closed_ports | join(' and ') }} for buckets. Add the rows with these
+      ports from topology_platform_access (docs/reference/network.md).

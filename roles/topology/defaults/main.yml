@@ -73,56 +73,9 @@ topology_jump_hosts: >-
   {{ [ansible_ssh_args | default(''), ansible_ssh_common_args | default(''),
       ansible_ssh_extra_args | default('')] | freehold.platform.jump_hosts(topology_addresses, hostvars) }}
 
-# All ports of the platform.
-topology_ports:
-  ssh: 22
-  http: 80
-  https: 443
-  etcd_client: 2379
-  etcd_peer: 2380
-  postgres: 5432
-  patroni: 8008
-  pgbouncer: 6432
-  valkey_sessions: 7000
-  valkey_cache: 7100
-  valkey_own: 17200
-  valkey_sentinel: 17400
-  valkey_out: 15479
-  amqps: 5671
-  amqps_out: 15471
-  rabbitmq_management: 15671
-  rabbitmq_distribution: 25672
-  epmd: 4369
-  storage: 9443
-  storage_peer: 6200
-  storage_out: 15490
-  registry: 5443
-  host_proxy: 8443
-  host_proxy_tcp: 8444
-  postgres_read_write: 15432
-  postgres_read_only: 15433
-  identity: 15480
-  openbao: 8200
-  encryption_out: 15482
-  traces_out: 15418
-  grafana_sources: 15428
-  traces: 4318
-  victorialogs: 9428
-  node_exporter: 9100
-  blackbox_exporter: 9115
-  valkey_exporter: 9121
-  pgbouncer_exporter: 9127
-  postgres_exporter: 9187
-  haproxy_metrics: 8405
-  host_proxy_metrics: 8406
-  haproxy_peers: 8407
-  public_certificate: 8408
-  rabbitmq_prometheus: 15691
-  prometheus: 9090
-  alertmanager: 9093
-  alertmanager_cluster: 9094
-  replicas: 9108
-  autoscaler: 9109
+# All ports of the platform. freehold/model/components.py has their defaults, and the lists that follow from them.
+topology_ports: "{{ {} | freehold.platform.with_ports }}"
+topology_components: "{{ topology_ports | freehold.platform.components }}"
 
 # Port on which the host proxy of each host serves its own metrics and those of programs behind it. On edge hosts, the
 # load balancer has the first port.
@@ -140,65 +93,17 @@ topology_memory_parts: "{{ [['app', 'data', 'ops'] | intersect(group_names) | le
 
 # Ports on which a host presents each certificate of the internal CA, by the name of the certificate. With `postgres:`,
 # TLS starts after a request in PostgreSQL's protocol.
-topology_certificate_ports:
-  alertmanager: [9093, 9094]
-  etcd: [2379, 2380]
-  haproxy: [8405]
-  host_proxy: "{{ [topology_host_proxy_metrics[inventory_hostname]] }}"
-  node_exporter: [9100, 9121, 9127, 9187]
-  patroni: [8008, "postgres:5432"]
-  pgbouncer: ["postgres:6432"]
-  prometheus: [9090]
-  rabbitmq: [5671, 15671, 15691]
-  swift: [9443]
-  valkey: [7000, 7001, 7100, 7101]
+topology_certificate_ports: >-
+  {{ topology_components.certificate_ports
+     | combine({'host_proxy': [topology_host_proxy_metrics[inventory_hostname]]}) }}
 
 # The access matrix. The firewall of every host is generated from it, and denies everything else. `from` names tiers,
 # `controller` or `any`; `to` is an inventory group.
-topology_access:
-  # If the provider's network translates `ansible_port`, the SSH server still listens on 22.
-  - {from: [controller], to: all, ports: "{{ [22, topology_ssh_ports[inventory_hostname]] | unique }}",
-     why: Ansible and operators}
-  - {from: [any], to: edge, ports: [80, 443], why: users}
-  - {from: [edge], to: edge, ports: [], protocol: vrrp, why: keepalived}
-  - {from: [edge], to: app, ports: [8443], why: requests to the services}
-  - {from: [edge, app], to: identity, ports: [8443], why: "login, the public keys of access tokens, encryption"}
-  - {from: [edge], to: grafana, ports: [8443], why: dashboards}
-  - {from: [edge], to: loki, ports: [8443], why: log search}
-  - {from: [ops], to: identity, ports: [7800, 57800], why: Keycloak's cluster}
-  - {from: [data], to: etcd, ports: [2379, 2380], why: etcd's members and Patroni}
-  - {from: [app, ops], to: etcd, ports: [2379], why: record of the images and replicas of services}
-  - {from: [replica], to: etcd, ports: [2379], why: Patroni of the read replicas}
-  - {from: [data, replica], to: postgres, ports: [5432, 8008], why: replication and Patroni}
-  - {from: [app, ops], to: postgres, ports: [6432, 8008], why: host proxies and their health checks}
-  - {from: [data, shard], to: valkey, ports: [7000, 7001, 7100, 7101, 17000, 17001, 17100, 17101],
-     why: replication and cluster bus}
-  - {from: [app], to: valkey, ports: [7000, 7001, 7100, 7101], why: sessions and cache}
-  - {from: [app, data, shard], to: valkey, ports: [17201-17400], why: Valkeys of single services}
-  - {from: [data, shard], to: valkey, ports: [17401-17600], why: their Sentinels}
-  - {from: [data, broker], to: rabbitmq, ports: [4369, 6000-6100, 15671, 25672, 35672-35682],
-     why: RabbitMQ's cluster and its command line}
-  - {from: [app], to: rabbitmq, ports: [5671], why: publishers and workers}
-  - {from: [data], to: postgres, ports: [6200], why: copies of the buckets}
-  - {from: [edge, app], to: postgres, ports: [9443], why: buckets}
-  - {from: [app], to: registry, ports: [5443], why: images}
-  - {from: [ops], to: all, ports: [8405, 8406, 9100], why: metrics of hosts and HAProxy}
-  - {from: [ops], to: rabbitmq, ports: [15691], why: metrics of RabbitMQ}
-  - {from: [ops], to: postgres, ports: [9127, 9187], why: metrics of PostgreSQL and PgBouncer}
-  - {from: [ops], to: valkey, ports: [9121], why: metrics of Valkey}
-  - {from: [ops], to: prometheus, ports: [9090], why: metrics and queries of Prometheus}
-  - {from: [app], to: jaeger, ports: [4318], why: traces of the services}
-  - {from: [edge, app, data, ops, replica, shard, broker], to: loki, ports: [9428], why: logs of all hosts}
-  - {from: [ops], to: alertmanager, ports: [9093, 9094], why: alerts and Alertmanager's cluster}
+topology_access: "{{ topology_platform_access }}"
+topology_platform_access: "{{ topology_ports | freehold.platform.access_rows(topology_ssh_ports[inventory_hostname]) }}"
 
 # More rows, each only if the variable that it names in `with` is set.
-topology_optional_access:
-  - {from: [edge], to: edge, ports: [8407], why: bans, with: haproxy_ban_after}
-  - {from: [edge], to: edge, ports: [8408], why: public certificate, with: haproxy_acme}
-  - {from: [any], to: edge, ports: [443], protocol: udp, why: HTTP/3, with: haproxy_http3}
-  - {from: [any], to: edge, ports: [53], why: name server, with: topology_dns_zone}
-  - {from: [any], to: edge, ports: [53], protocol: udp, why: name server, with: topology_dns_zone}
-  - {from: [any], to: edge, ports: [3784, 4784], protocol: udp, why: BFD, with: topology_bgp_address}
+topology_optional_access: "{{ topology_components.optional_access }}"
 # Stores that outside clients reach through the edge (docs/how-to/tcp.md).
 topology_published: {}
 topology_tcp: >-
@@ -218,18 +123,7 @@ topology_all_access: >-
 # - `tiers`: the hosts of these tiers
 # - `resolvers`: the name servers in topology_resolvers, over TCP and UDP
 # - `internet`: all addresses except private ones and those of the platform
-topology_endpoints:
-  identity: {gateway: true, ports: [15480]}
-  internet: {internet: true, ports: [443]}
-  names: {resolvers: true, ports: [53]}
-  postgres: {gateway: true, ports: [15432, 15433]}
-  rabbitmq: {tiers: [data, broker], ports: [5671]}
-  rabbitmq_proxy: {gateway: true, ports: [15471]}
-  storage: {gateway: true, ports: [15490]}
-  traces: {gateway: true, ports: [15418]}
-  valkey: {tiers: [data, shard], ports: [7000, 7001, 7100, 7101]}
-  encryption: {gateway: true, ports: [15482]}
-  valkey_proxy: {gateway: true, ports: [15479]}
+topology_endpoints: "{{ topology_components.endpoints }}"
 
 # Name servers for containers, by default those of the host. If that is one on loopback, set the name servers behind it.
 topology_resolvers: "{{ (ansible_facts['dns'] | default({})).nameservers | default([]) }}"

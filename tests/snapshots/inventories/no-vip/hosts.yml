@@ -8,7 +8,9 @@ all:
     edge: {children: {node: {}}}
     app: {children: {node: {}}}
     data: {children: {node: {}}}
-    ops: {children: {node: {}}}
+    # It runs a host proxy only for Grafana.
+    dashboards: {hosts: {ops2: {zone: a, address: 192.0.2.34, memory_mb: 2048, cpus: 1}}}
+    ops: {children: {node: {}, dashboards: {}}}
     # The one app host for services with volumes.
     volumes: {hosts: {node1: {}}}
     # Hosts that scaling adds for a single job.
@@ -20,11 +22,11 @@ all:
     postgres: {children: {data: {}, replica: {}}}
     valkey: {children: {data: {}, shard: {}}}
     rabbitmq: {children: {data: {}, broker: {}}}
-    registry: {children: {ops: {}}}
-    identity: {children: {ops: {}}}
-    prometheus: {children: {ops: {}}}
-    alertmanager: {children: {ops: {}}}
-    autoscaler: {children: {ops: {}}}
-    jaeger: {children: {ops: {}}}
-    loki: {children: {ops: {}}}
-    grafana: {children: {ops: {}}}
+    registry: {children: {node: {}}}
+    identity: {children: {node: {}}}
+    prometheus: {children: {node: {}, dashboards: {}}}
+    alertmanager: {children: {node: {}}}
+    autoscaler: {children: {node: {}}}
+    jaeger: {children: {node: {}}}
+    loki: {children: {node: {}}}
+    grafana: {children: {node: {}, dashboards: {}}}

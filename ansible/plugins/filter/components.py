@@ -1,0 +1,47 @@
+"""The filters for the ports, units and groups of the platform, which freehold/model/components.py states."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
+from freehold.model import components as model
+
+
+def with_ports(changed: Mapping[str, Any]) -> dict[str, Any]:
+    """Return a value for `topology_ports`: the changed ports, and the defaults of all others."""
+    return {**model.PORTS, **changed}
+
+
+def access_rows(ports: Mapping[str, Any], ansible_port: int) -> list[model.Row]:
+    """Return the platform's rows of the access matrix."""
+    return model.access(model.ports_in_use(ports), ansible_port)
+
+
+def components(ports: Mapping[str, Any]) -> dict[str, Any]:
+    """Return `topology_components`."""
+    used, known = model.ports_in_use(ports), model.COMPONENTS
+
+    def groups(*chosen: model.Component) -> list[str]:
+        return sorted({group for component in chosen for group in component.groups})
+
+    return {
+        "optional_access": model.optional_access(used),
+        "endpoints": model.endpoints(used),
+        "certificate_ports": model.certificate_ports(used),
+        "stop_order": model.stop_order(),
+        "groups": {name: groups(component) for name, component in known.items()},
+        "optional_groups": groups(*(one for one in known.values() if one.is_optional)),
+        "x86_groups": groups(*(one for one in known.values() if one.needs_x86)),
+    }
+
+
+class FilterModule:
+    """The filters of this file."""
+
+    def filters(self) -> dict[str, Any]:
+        """Return them by name."""
+        return {one.__name__: one for one in (with_ports, access_rows, components)}
