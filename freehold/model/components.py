@@ -5,12 +5,14 @@ The firewall, preflight, updates and `freehold status` derive their lists from t
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from enum import IntEnum
 from typing import Any, NamedTuple
 
 Ports = Mapping[str, int]
 Row = dict[str, Any]
+# The group of the hosts that store logs, and its name in older inventories.
+LOGS, OLD_LOGS = "logs", "loki"
 
 
 class Stop(IntEnum):
@@ -74,7 +76,7 @@ COMPONENTS = {
     "edge_dns": Component(("edge",), {}, (Unit("edge-dns.service", Stop.SERVICES),)),
     "edge_bgp": Component(("edge",), {}, (Unit("edge-bgp.service", Stop.FIRST),)),
     "host_proxy": Component(
-        ("app", "identity", "registry", "jaeger", "loki", "grafana", "autoscaler"),
+        ("app", "identity", "registry", "jaeger", LOGS, "grafana", "autoscaler"),
         {
             "host_proxy": 8443,
             "host_proxy_tcp": 8444,
@@ -142,10 +144,10 @@ COMPONENTS = {
         ("jaeger",), {"traces": 4318}, (Unit("jaeger.service", Stop.LAST),), is_optional=True, needs_x86=True
     ),
     "victorialogs": Component(
-        ("loki",), {"victorialogs": 9428}, (Unit("victorialogs.service", Stop.LAST),), is_optional=True, needs_x86=True
+        (LOGS,), {"victorialogs": 9428}, (Unit("victorialogs.service", Stop.LAST),), is_optional=True, needs_x86=True
     ),
     "oauth2_proxy": Component(
-        ("loki",), {}, (Unit("oauth2-proxy.service", Stop.SERVICES),), is_optional=True, needs_x86=True
+        (LOGS,), {}, (Unit("oauth2-proxy.service", Stop.SERVICES),), is_optional=True, needs_x86=True
     ),
     "rabbitmq": Component(
         ("rabbitmq",),
@@ -196,6 +198,13 @@ def ports_in_use(given: Mapping[str, Any]) -> dict[str, int]:
     return ports
 
 
+def logs_group(groups: Mapping[str, Collection[str]]) -> str:
+    """Return the inventory's name for the hosts that store logs. One with `loki` may use `logs` for something else."""
+    if OLD_LOGS not in groups or (LOGS in groups and set(groups[LOGS]) == set(groups[OLD_LOGS])):
+        return LOGS
+    return OLD_LOGS
+
+
 def stop_order() -> list[list[str]]:
     """Return the units that an update stops, in stages."""
     return [[unit.name for unit in UNITS if unit.stop == stop] for stop in Stop if stop != Stop.NEVER]
@@ -210,7 +219,7 @@ def _valkey_instances(port: Ports) -> list[int]:
     return [port[name] + number for name in ("valkey_sessions", "valkey_cache") for number in (0, 1)]
 
 
-def access(port: Ports, ansible_port: int) -> list[Row]:
+def access(port: Ports, ansible_port: int, logs: str = LOGS) -> list[Row]:
     """Return the default of `topology_access`, in the order of the firewall's rules."""
     proxy, etcd, valkey = port["host_proxy"], port["etcd_client"], _valkey_instances(port)
     own, sentinels = (f"{port[name] + 1}-{port[name] + 200}" for name in ("valkey_own", "valkey_sentinel"))
@@ -229,7 +238,7 @@ def access(port: Ports, ansible_port: int) -> list[Row]:
         _row("edge", "app", [proxy], "requests to the services"),
         _row("edge app", "identity", [proxy], "login, the public keys of access tokens, encryption"),
         _row("edge", "grafana", [proxy], "dashboards"),
-        _row("edge", "loki", [proxy], "log search"),
+        _row("edge", logs, [proxy], "log search"),
         _row("ops", "identity", [7800, 57800], "Keycloak's cluster"),
         _row("data", "etcd", [etcd, port["etcd_peer"]], "etcd's members and Patroni"),
         _row("app ops", "etcd", [etcd], "record of the images and replicas of services"),
@@ -251,7 +260,7 @@ def access(port: Ports, ansible_port: int) -> list[Row]:
         _row("ops", "valkey", [port["valkey_exporter"]], "metrics of Valkey"),
         _row("ops", "prometheus", [port["prometheus"]], "metrics and queries of Prometheus"),
         _row("app", "jaeger", [port["traces"]], "traces of the services"),
-        _row("edge app data ops replica shard broker", "loki", [port["victorialogs"]], "logs of all hosts"),
+        _row("edge app data ops replica shard broker", logs, [port["victorialogs"]], "logs of all hosts"),
         _row("ops", "alertmanager", [*alerts], "alerts and Alertmanager's cluster"),
     ]
 

@@ -35,5 +35,7 @@ all:
     alertmanager: {children: {ops: {}}}
     autoscaler: {children: {ops: {}}}
     jaeger: {children: {ops: {}}}
+    logs: {children: {ops: {}}}
+    # The old name of `logs`, for group_vars and --limit. Change both or neither.
     loki: {children: {ops: {}}}
     grafana: {children: {ops: {}}}

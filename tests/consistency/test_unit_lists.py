@@ -38,7 +38,8 @@ def installed() -> list[str]:
 
 def playbook(file: str) -> list[dict[str, Any]]:
     """Return the plays of a playbook."""
-    return list(yaml.safe_load((paths.HOME / "ansible" / file).read_text(encoding="utf-8")))
+    text = (paths.HOME / "ansible" / file).read_text(encoding="utf-8")
+    return list(yaml.safe_load(text.replace("{{ groups | freehold.platform.logs_group }}", components.LOGS)))
 
 
 def test_the_search_finds_units_of_every_form() -> None:

@@ -210,7 +210,7 @@ def api_stopped(site: Site, _: Places) -> Iterator[Labels]:
 @contextmanager
 def log_stores_stopped(site: Site, _: Places) -> Iterator[Labels]:
     """Stop each VictoriaLogs: lines wait on their hosts."""
-    with stopped(site, site.groups["loki"], "victorialogs"):
+    with stopped(site, site.groups["logs"], "victorialogs"):
         yield {}
 
 

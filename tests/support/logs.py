@@ -30,6 +30,6 @@ def ask(site: Site, keeper: str, query: str, *, asker: str = "", **parameters: s
 
 def lines(site: Site, query: str, keeper: str = "", *, start: str = "1h", asker: str = "") -> list[Line]:
     """Return the first lines since a time, by default of the last hour, as many as a page has, in their order."""
-    keeper = keeper or site.groups["loki"][0]
+    keeper = keeper or site.groups["logs"][0]
     found = ask(site, keeper, f"{query} | sort by (_time) limit {PAGE}", asker=asker, start=start)
     return [Line(row.pop("_time"), row, row.pop("_msg", "")) for row in found]

@@ -125,7 +125,7 @@ def lines(site: Site, queries: Sequence[str], limit: int) -> list[list[dict[str,
     address = "127.0.0.1:9428/select/logsql/query"
     urls = "".join(f'url = "{address}?{urlencode({"query": query, **shared})}"\n' for query in queries)
     # Each answer has a line for each row, and then an empty one.
-    printed = site.ask(site.groups["loki"][0], "curl -fsS -m 10 -w '\\n' -K -", urls)
+    printed = site.ask(site.groups["logs"][0], "curl -fsS -m 10 -w '\\n' -K -", urls)
     found: list[list[dict[str, str]]] = [[]]
     for line in printed.split("\n")[:-1]:
         if line:

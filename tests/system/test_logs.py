@@ -41,7 +41,7 @@ def test_a_line_of_any_host_is_found_within_five_seconds(site: Site) -> None:
 
     def missing() -> list[str]:
         complaints = []
-        for keeper in site.groups["loki"]:
+        for keeper in site.groups["logs"]:
             found = {line.labels["host"]: line.labels for line in lines(site, f'level:=err "{token}"', keeper)}
             complaints += [f"{keeper}: nothing of {host}" for host in set(site.addresses) - set(found)]
             for host, labels in found.items():
@@ -89,7 +89,7 @@ def test_lines_of_containers_have_their_own_level_and_fields(site: Site) -> None
 def test_units_have_few_labels(site: Site) -> None:
     """Transient units share one, so that the number of streams does not grow with time."""
     site.ask(site.groups["app"][0], f"sudo systemd-run --quiet --wait --collect echo {uuid.uuid4().hex}")
-    found = ask(site, site.groups["loki"][0], "* | uniq by (unit)", start="1h")
+    found = ask(site, site.groups["logs"][0], "* | uniq by (unit)", start="1h")
     units = {row["unit"] for row in found}
     assert {"haproxy", "patroni", "svc-orders-api"} <= units
     assert [unit for unit in units if "@" in unit or sum(sign.isdigit() for sign in unit) > 4] == []
@@ -104,14 +104,14 @@ def test_lines_written_while_no_victorialogs_runs_are_all_there_afterwards(site:
     host, unit = site.groups["data"][0], f"many-{uuid.uuid4().hex[:4]}"
     limits = "--property=LogRateLimitIntervalSec=1s --property=LogRateLimitBurst=100000000"
     try:
-        site.ask_all(site.groups["loki"], "sudo systemctl stop victorialogs")
+        site.ask_all(site.groups["logs"], "sudo systemctl stop victorialogs")
         run = f"sudo systemd-run --quiet --wait --collect --unit={unit} {limits} python3 -c {shlex.quote(WRITE)}"
         signal = "sudo systemctl kill --kill-whom=main --signal"
         site.ask(
             host, f"(sleep 2; {signal}=STOP syslog-ng) & {run}; logger of a user; {signal}=CONT syslog-ng", seconds=60
         )
     finally:
-        site.ask_all(site.groups["loki"], "sudo systemctl start victorialogs")
+        site.ask_all(site.groups["logs"], "sudo systemctl start victorialogs")
     written = f'{{host="{host}", unit="{unit}"}} ~"^line .* of many"'
 
     def missing(keeper: str) -> list[str]:
@@ -122,7 +122,7 @@ def test_lines_written_while_no_victorialogs_runs_are_all_there_afterwards(site:
         count = int(found["lines"])
         return [] if count == MANY else [f"{keeper}: {count} of {MANY} lines"]
 
-    for keeper in site.groups["loki"]:
+    for keeper in site.groups["logs"]:
         watch.wait_for(partial(missing, keeper), 60, 1)
     # No two have the same time, so that the next page begins after the last line of this one.
     numbers, after = list[str](), ""
@@ -135,7 +135,7 @@ def test_lines_written_while_no_victorialogs_runs_are_all_there_afterwards(site:
 @pytest.mark.slow("half a minute", "watching")
 def test_a_host_says_why_it_cannot_send_and_tries_seldom(site: Site) -> None:
     """The runbooks look for the reason in the journal. Each attempt formats a whole batch again."""
-    host, keeper = site.groups["data"][0], site.groups["loki"][0]
+    host, keeper = site.groups["data"][0], site.groups["logs"][0]
     count = f"sudo syslog-ng-ctl stats prometheus | grep 'event_retries_total.*{keeper}#'"
     began = time.time()
     try:
@@ -152,7 +152,7 @@ def test_a_host_says_why_it_cannot_send_and_tries_seldom(site: Site) -> None:
 
 def test_only_hosts_write_logs_and_only_prometheus_reads_them(site: Site) -> None:
     """Another certificate of the same authority is refused, and whoever has none is not heard."""
-    keeper, data = site.groups["loki"][0], site.groups["data"][0]
+    keeper, data = site.groups["logs"][0], site.groups["data"][0]
     address = f"https://{site.addresses[keeper]}:9428"
     write, read = f"{address}/insert/jsonline?_stream_fields=host,unit", f"{address}/select/logsql/query?query=test"
     code = " -o /dev/null -w '%{http_code}'"

@@ -18,7 +18,7 @@ from tests.support.site import HostError, Site
 JOBS = {
     "node": ["all"],
     "haproxy": ["edge"],
-    "host_proxy": ["app", "identity", "registry", "jaeger", "loki", "autoscaler"],
+    "host_proxy": ["app", "identity", "registry", "jaeger", "logs", "autoscaler"],
     "etcd": ["etcd"],
     "patroni": ["postgres"],
     "rabbitmq": ["rabbitmq"],
@@ -33,7 +33,7 @@ JOBS = {
     "jaeger": ["jaeger"],
     "autoscaler": ["autoscaler"],
     "replicas": ["app"],
-    "victorialogs": ["loki"],
+    "victorialogs": ["logs"],
 }
 SERVICES = ("orders-api", "orders-worker")
 # These programs accept any certificate of the platform's CA. The firewall admits ops hosts and the hosts that use them.

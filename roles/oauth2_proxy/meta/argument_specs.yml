@@ -5,7 +5,7 @@ argument_specs:
     description:
       - The edge forwards C(/select/vmui/) to it. Users log in through Keycloak and must be in C(topology_operators).
         Then oauth2-proxy passes their requests on to the VictoriaLogs of its host, but only searches.
-      - Runs on the hosts of the group C(loki), on loopback. Each of them accepts the sessions of the others.
+      - Runs on the hosts of the group C(logs), on loopback. Each of them accepts the sessions of the others.
       - Optional. Does nothing if no source provides VictoriaLogs or oauth2-proxy, or if one of its two secrets is
         empty.
     options:

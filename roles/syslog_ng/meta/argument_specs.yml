@@ -4,7 +4,7 @@ argument_specs:
     short_description: Sends the journal of each host to every VictoriaLogs
     description:
       - Reads the journal, which also has the output of containers, and sends it with a certificate to each host of the
-        group C(loki), where VictoriaLogs stores it. While one of them is unavailable, its lines wait on the disk of
+        group C(logs), where VictoriaLogs stores it. While one of them is unavailable, its lines wait on the disk of
         this host and follow in order.
       - Lines have the fields host, zone, tier, unit, service, level and instance. C(unit) has neither C(.service) nor
         the instance. Logins, transient units and devices get a new unit name each time, so they share one name.

@@ -179,7 +179,7 @@ argument_specs:
       topology_components:
         description: The groups, units and lists of ports of the platform's components, for roles to read.
         type: dict
-        default: "{{ topology_ports | freehold.platform.components }}"
+        default: "{{ topology_ports | freehold.platform.components(topology_logs_group) }}"
       topology_host_proxy_metrics:
         description: >-
           Port on which the host proxy of each host serves its own metrics and those of programs behind it. On edge
@@ -244,7 +244,9 @@ argument_specs:
         description: The rows of C(topology_access) that the platform needs, to which an inventory can add its own.
         type: list
         elements: dict
-        default: "{{ topology_ports | freehold.platform.access_rows(topology_ssh_ports[inventory_hostname]) }}"
+        default: >-
+          {{ topology_ports
+             | freehold.platform.access_rows(topology_ssh_ports[inventory_hostname], topology_logs_group) }}
       topology_optional_access:
         description: More rows for C(topology_access). Each applies only if the variable in its C(with) is set.
         type: list
@@ -273,7 +275,7 @@ argument_specs:
                 not in ['', '0', 'false', 'no', 'off', 'none', '[]', '{}'] -%}
           {%- set _ = rows.append(row) -%}
           {%- endfor -%}
-          {{ rows }}
+          {{ rows | map('freehold.platform.with_logs_group', topology_logs_group) }}
       topology_endpoints:
         description: Targets that containers can connect to, by their names for C(egress) in C(services).
         type: dict
@@ -300,7 +302,7 @@ argument_specs:
              + ([{'name': 'grafana', 'hosts': 'grafana', 'port': 3000,
                   'health': '/grafana/api/health', 'health_port': 3000, 'sticky': true,
                   'routes': [{'path': '/grafana', 'timeout_ms': 30000}]}] if topology_grafana_hosts else [])
-             + ([{'name': 'logs', 'hosts': 'loki', 'port': 4180, 'health': '/ping', 'health_port': 4180,
+             + ([{'name': 'logs', 'hosts': topology_logs_group, 'port': 4180, 'health': '/ping', 'health_port': 4180,
                   'routes': [{'path': '/select/vmui', 'timeout_ms': 35000},
                              {'path': '/select/logsql/', 'timeout_ms': 35000},
                              {'path': '/select/oauth2/', 'timeout_ms': 35000}]}]
@@ -411,12 +413,16 @@ argument_specs:
         description: Share of requests that are traced, from 0 to 1. The edge chooses them. Errors are always traced.
         type: float
         default: 0.01
+      topology_logs_group:
+        description: Name of the group that stores logs, C(logs) or C(loki), for roles to read.
+        type: str
+        default: "{{ groups | freehold.platform.logs_group }}"
       topology_loki_hosts:
         description: Hosts that store the logs of all hosts. None, if no source provided VictoriaLogs.
         type: list
         elements: str
         default: >-
-          {{ groups['loki'] | default([]) | sort
+          {{ groups[topology_logs_group] | default([]) | sort
              if query('ansible.builtin.fileglob', topology_state_dir ~ '/artifacts/victoria-logs-*') else [] }}
       topology_log_search_hosts:
         description: >-

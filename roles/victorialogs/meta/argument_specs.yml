@@ -5,7 +5,7 @@ argument_specs:
     description:
       - Receives log lines and answers queries on loopback only. The host proxy lets the syslog-ng of every host write
         and Prometheus servers read, each with its certificate.
-      - Runs on the hosts of the inventory group C(loki). Each of them stores all lines, so any one of them is enough.
+      - Runs on the hosts of the inventory group C(logs). Each of them stores all lines, so any one of them is enough.
       - Optional. If no source provides the program (freehold/artifacts.py), this role does nothing, logs stay in the
         journal of each host, and C(freehold status) shows it.
       - Replaces Loki. An existing Loki gets no new lines and answers queries on loopback until its last line is older

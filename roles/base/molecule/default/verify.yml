@@ -133,7 +133,8 @@
 
     - name: Check that `make status` lists the waiting update
       ansible.builtin.script:
-        cmd: "{{ playbook_dir }}/../../../../freehold/operations/monitoring/probe.py status etcd.service:etcd-server 2379"
+        cmd: >-
+          {{ playbook_dir }}/../../../../freehold/operations/monitoring/probe.py status etcd.service:etcd-server 2379
         executable: python3
       changed_when: false
       register: base_status

@@ -31,5 +31,5 @@ all:
     alertmanager: {children: {ops: {}}}
     autoscaler: {children: {ops: {}}}
     jaeger: {children: {ops: {}}}
-    loki: {children: {ops: {}}}
+    logs: {children: {ops: {}}}
     grafana: {children: {ops: {}}}

@@ -28,5 +28,7 @@ all:
     alertmanager: {children: {node: {}}}
     autoscaler: {children: {node: {}}}
     jaeger: {children: {node: {}}}
+    # With `loki`, the group `logs` is the inventory's own.
     loki: {children: {node: {}}}
+    logs: {children: {dashboards: {}}}
     grafana: {children: {node: {}, dashboards: {}}}
