@@ -2,17 +2,22 @@
 
 from __future__ import annotations
 
+import os
+import socket
 import subprocess
 from pathlib import Path
 
 import pytest
 
-from freehold.controller import audit, playbooks, ssh
+from freehold import paths
+from freehold.controller import audit, playbooks, ssh, tunnel
+from freehold.controller.progress import Phase
 from freehold.errors import NoAnswerError
 from freehold.operations.edge import edge_hosts
 
 FAKE_SSH = """#!/bin/bash
 case "${@: -2:1}" in dead) echo "no route" >&2; exit 255;; slow) exec sleep 60;; esac
+[ "${@: -2:1}" != exit ] || exit 0  # -O exit
 export HOST="${@: -2:1}"
 exec bash -c 'sudo() { "$@"; }; logger() { echo "$HOST $3" >>"$JOURNAL"; }; eval "$0"' "${@: -1}"
 """
@@ -59,3 +64,42 @@ def test_a_dead_edge_host_fails_only_commands_that_need_all(program: str, monkey
     assert edge_hosts.run("lab", "echo $HOST") == {"a": "a\n"}
     with pytest.raises(NoAnswerError, match="failed on dead"):
         edge_hosts.run("lab", "true", everywhere=True)
+
+
+def test_a_tunnel_carries_both_directions(program: str) -> None:
+    with (
+        socket.create_server(("127.0.0.1", 0)) as server,
+        tunnel.to([program, "node1"], *server.getsockname()) as local,
+        socket.create_connection(("127.0.0.1", int(local.partition(":")[2])), 60) as client,
+    ):
+        server.settimeout(60)
+        client.sendall(b"?")
+        with server.accept()[0] as accepted:
+            accepted.sendall(accepted.recv(1) + b"!")
+        assert client.recv(2) == b"?!"
+    with pytest.raises(NoAnswerError, match="login to dead failed: no route"), tunnel.to([program, "dead"], "", 0):
+        pass
+
+
+def test_the_lock_logs_in_as_ansible_does_and_reports_waiting(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """The fake ssh records its options, and answers as a host whose lock is held until the user was told."""
+    (tmp_path / "ssh").write_text(
+        f"""#!/bin/bash
+printf '%s\\n' "${{@:1:$#-1}}" >{tmp_path}/words
+grep -q Waiting {tmp_path}/log || {{ echo freehold-turn held site.yml of ada; exit; }}
+echo freehold-turn free ,; cat >/dev/null
+"""
+    )
+    (tmp_path / "ssh").chmod(0o755)
+    (tmp_path / "hosts").write_text(f"[etcd]\nnode1 ansible_port=2222 topology_state_dir={tmp_path}/state\n")
+    monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
+    monkeypatch.setenv("FREEHOLD_CACHE", str(tmp_path))
+    inventory = os.path.relpath(tmp_path / "hosts", paths.project() / "inventories")
+    playbooks.run("turn", inventory, Phase("site"), tmp_path / "log", "--user=admin")
+    assert capsys.readouterr().err == "       site: Waiting for site.yml of ada\n"
+    words = (tmp_path / "words").read_text().splitlines()
+    assert {"-T", "Port=2222", "User=admin"} <= set(words)
+    assert words.index("ControlPath=none") < words.index("ControlMaster=auto")
+    assert words[-1] == "node1"
