@@ -15,7 +15,6 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from rich.console import Console
-from rich.progress import BarColumn, Progress, SpinnerColumn, TaskID, TextColumn, TimeElapsedColumn
 
 from freehold.errors import UserError
 
@@ -217,6 +216,9 @@ def _plain(current: Phase) -> Iterator[None]:
 
 @contextmanager
 def _live(current: Phase) -> Iterator[None]:
+    # Imported here, because `freehold --help` would wait for it.
+    from rich.progress import BarColumn, Progress, SpinnerColumn, TextColumn, TimeElapsedColumn  # noqa: PLC0415
+
     columns = (
         SpinnerColumn(),
         TextColumn("{task.fields[name]:<16}"),
@@ -225,7 +227,7 @@ def _live(current: Phase) -> Iterator[None]:
         TextColumn("{task.fields[text]}", markup=False),
     )
     with Progress(*columns, console=notes, transient=True) as bar:
-        task: TaskID = bar.add_task("", name=current.name, text="", total=None)
+        task = bar.add_task("", name=current.name, text="", total=None)
 
         def draw() -> None:
             # A full bar would stop the spinner and the clock.
