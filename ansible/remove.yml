@@ -15,7 +15,7 @@
     - name: Check the request
       freehold.platform.preflight:
         rules:
-          - that: service | default('') | string is match('[a-z][a-z0-9-]{0,39}\Z')
+          - that: not dict(name=service | default('') | string) | freehold.platform.text_problems
             msg: "Name the service with -e service=NAME (it is `{{ service | default('') }}`)."
           - that: confirm | default('') == inventory_dir | basename
             msg: This deletes data. To confirm it, add -e confirm={{ inventory_dir | basename }}.

@@ -9,6 +9,7 @@ import rich_click as click
 from freehold.commands.command import BACKUPS, Panel
 from freehold.commands.options import ADDRESSES, CONFIRM, HOST_NAME, INVENTORY, JSON, USER
 from freehold.commands.parameters import Argument, OneOf, Option, Text
+from freehold.model.forms import NAME_PATTERN
 
 COMMANDS = Panel(BACKUPS)
 
@@ -61,7 +62,7 @@ def _backups(inventory: str, as_json: bool) -> int:
         Option(
             ["--valkey"],
             envvar="VALKEY",
-            type=Text("name", "([a-z][a-z0-9-]{0,39})?", "be the name of a service's Valkey, such as shop"),
+            type=Text("name", f"({NAME_PATTERN})?", "be the name of a service's Valkey, such as shop"),
             default="",
             example="shop",
             is_usual=False,
@@ -70,7 +71,7 @@ def _backups(inventory: str, as_json: bool) -> int:
         Option(
             ["--volume"],
             envvar="VOLUME",
-            type=Text("name", "([a-z][a-z0-9-]{0,39})?", "be the name of a volume, such as uploads"),
+            type=Text("name", f"({NAME_PATTERN})?", "be the name of a volume, such as uploads"),
             default="",
             example="uploads",
             is_usual=False,

@@ -11,11 +11,12 @@ from freehold.commands.command import OPERATE, Panel
 from freehold.commands.options import CONFIRM, INVENTORY, JSON
 from freehold.commands.parameters import Argument, CommandLine, Option, Text
 from freehold.errors import WrongValueError
-from freehold.service_data import image_names
+from freehold.model import images
+from freehold.model.forms import NAME_PATTERN
 
 COMMANDS = Panel(OPERATE)
 # The playbook checks the digest itself.
-IMAGE = Text("image", r"[A-Za-z0-9][\w.:/-]*(@sha256:\w+)?", f"be {image_names.FORMS}")
+IMAGE = Text("image", r"[A-Za-z0-9][\w.:/-]*(@sha256:\w+)?", f"be {images.FORMS}")
 
 
 @COMMANDS.command(
@@ -222,7 +223,7 @@ def _import(inventory: str, service: str, file: str) -> None:
         Argument(
             ["service"],
             envvar="SERVICE",
-            type=Text("service", "[a-z][a-z0-9-]{0,39}", "be the name of a service, such as shop"),
+            type=Text("service", NAME_PATTERN, "be the name of a service, such as shop"),
             example="shop",
             help="Service that you have removed from the inventory.",
         ),

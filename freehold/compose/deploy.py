@@ -19,6 +19,7 @@ from freehold.controller.hints import hint
 from freehold.controller.progress import phase
 from freehold.errors import UserError
 from freehold.locks import locked
+from freehold.model.volumes import TEMPORARY
 from freehold.operations.platform import converge
 from freehold.operations.services import service_secrets
 from freehold.service_data import secret_versions
@@ -87,7 +88,7 @@ def _add_images(plan: Plan, state: Path, folder: Path) -> set[Path]:
         image = saved[one.source]
         mounted = [item.split(":")[1] for item in one.entry.get("volumes", [])]
         for declared in image.volumes:
-            if declared not in (volumes.TEMPORARY, *one.entry.get("writable", []), *mounted):
+            if declared not in (TEMPORARY, *one.entry.get("writable", []), *mounted):
                 raise UserError(f"The image of {one.key} declares a volume: {volumes.refusal(declared)}")
         one.entry["image"] = f"{plan.project}@{image.digest}"
         one.entry["archive"] = record.archive(image.archive.relative_to(state))

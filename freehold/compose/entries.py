@@ -11,16 +11,19 @@ from freehold.compose import connections, ports, settings, volumes
 from freehold.compose.fields import NUMBER, Fields
 from freehold.compose.service import Service
 from freehold.compose.stores import Store
+from freehold.model.services import MAX_REPLICAS
+from freehold.model.volumes import GROUP
 
 # Compose has no timeout, and the edge's default of 2 s would cut off slow pages.
 ROUTE = {"path": "/", "timeout_ms": 30_000}
-MAX_REPLICAS = 9
 # Keys of `x-freehold` that replace those of the entry, and keys that are combined with what Compose has.
 REPLACING = (
     *("kind", "number", "port", "health", "metrics", "routes", "hosts", "replicas", "scaling", "memory_mb", "cpus"),
     *("drain_seconds", "egress", "secrets", "pre_deploy_secrets", "aliases", "schedules", "waf", "limits", "publish"),
     "hang_seconds",
 )
+# Lists, for which a single name is enough.
+NAMES = ("egress", "secrets", "pre_deploy_secrets")
 COMBINED = ("name", "skip", "needs", "settings", "writable", *settings.COMMANDS)
 
 
@@ -34,7 +37,7 @@ def fill(service: Service, stores: Sequence[Store], groups: Mapping[str, int]) -
         **ports.web_keys(service),
     }
     folders = volumes.folders(service)
-    group = extension.text("hosts") or (volumes.GROUP if folders.volumes else "app")
+    group = extension.text("hosts") or (GROUP if folders.volumes else "app")
     if folders.volumes:
         volumes.check_host(service, group, groups)
     elif not groups.get(group):
@@ -58,7 +61,7 @@ def fill(service: Service, stores: Sequence[Store], groups: Mapping[str, int]) -
         entry["entrypoint"] = ["env"]  # an empty list would keep that of the image
     for key, value in extension.values.items():
         if key in REPLACING and value is not None:
-            entry[key] = _typed(value)
+            entry[key] = _typed([value] if key in NAMES and isinstance(value, str) else value)
         elif key not in (*REPLACING, *COMBINED):
             service.problems.append(f"x-freehold: it can have {', '.join(sorted(REPLACING + COMBINED))} (not {key}).")
     entry["routes"] = [ROUTE | route.values for route in Fields(entry, extension.place).each("routes")]

@@ -10,7 +10,7 @@ from typing import Any
 
 from freehold.compose.variables import Filled
 from freehold.errors import UserError
-from freehold.service_data.service_texts import visible
+from freehold.model.forms import visible
 
 NUMBER = r"(?:[0-9]{1,15}(?:\.[0-9]*)?|\.[0-9]+)"
 SECONDS = {"us": 1e-6, "ms": 1e-3, "s": 1, "m": 60, "h": 3600}

@@ -14,9 +14,9 @@ from freehold.compose.grants import Reach
 from freehold.compose.inventory import Inventory
 from freehold.compose.record import Owner
 from freehold.compose.service import Service, slug
-from freehold.service_data import service_texts
+from freehold.model.forms import NAME_PATTERN
+from freehold.model.services import text_problems
 
-NAME = "[a-z][a-z0-9-]{0,39}"
 # The proxies know Keycloak, Grafana and the log search by these names.
 PLATFORM_SERVICES = ("identity", "grafana", "logs")
 TOP_KEYS = ("services", "name", "version", "volumes", "networks", "secrets", "configs")
@@ -61,7 +61,7 @@ def make(document: Document, inventory: Inventory) -> Plan:
     top, variables = Fields(document.content, f"{document.file.name}: "), document.variables
     folder = origin.folder(document.file).name
     project = slug(variables.values.get("COMPOSE_PROJECT_NAME") or top.text("name") or folder)
-    if not re.fullmatch(NAME, project):
+    if not re.fullmatch(NAME_PATTERN, project):
         raise top.wrong("name", f"set to at most 40 characters that start with a letter (it is `{project}`)")
     given = top.below("services")
     services = [Service(key, f"{project}-{slug(key)}", given.below(key), document, project) for key in given.values]
@@ -77,7 +77,7 @@ def make(document: Document, inventory: Inventory) -> Plan:
         dependencies.check_calls(one, others, plan.replaced)
         more = [store for store in unnamed if all(store.kind != other.kind for other in found)]
         entries.fill(one, found + more, inventory.groups)
-        one.problems += [f"{text}." for text in service_texts.text_problems(one.entry)]
+        one.problems += [f"{text}." for text in text_problems(one.entry)]
     _check_clashes(plan, inventory)
     _check_reach(plan, document, inventory)
     _check_volumes(plan)
@@ -127,7 +127,7 @@ def _check_clashes(plan: Plan, inventory: Inventory) -> None:
     names = {one["name"] for one in others} | set(PLATFORM_SERVICES)
     routes = {_route(route): one["name"] for one in others for route in one["routes"]}
     for one in (*plan.applications, *(store.service for store in plan.replaced)):
-        if one.name in names or not re.fullmatch(NAME, one.name):
+        if one.name in names or not re.fullmatch(NAME_PATTERN, one.name):
             one.problems.append(
                 f"The name {one.name} is taken or invalid. Set `x-freehold: {{name: NAME}}`, with at most 40 lowercase "
                 "letters, digits and hyphens."

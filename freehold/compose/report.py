@@ -9,7 +9,7 @@ from freehold.compose import uses
 from freehold.compose.inventory import GRANTS
 from freehold.compose.plan import Plan
 from freehold.compose.service import Service
-from freehold.service_data.service_texts import values_at, visible
+from freehold.model.forms import visible
 
 LIMITS = "Replicas have no capabilities, and write only to /tmp, volumes and `writable` folders."
 GRANT_ADVICE = "If you agree, add these lines to the list in group_vars/all/main.yml of the inventory, or start it:"
@@ -52,7 +52,7 @@ def _facts(service: Service) -> Iterator[tuple[str, object]]:
     yield "hosts", entry.get("hosts")
     for route in entry["routes"]:
         yield "route", f"{route.get('host', '')}{route['path']} is public, and leads to port {entry.get('port')}"
-    for port in values_at(entry, "publish.port"):
+    for port in uses.texts(entry, "publish.port"):
         yield "publish", f"port {port} of the edge is open to {', '.join(uses.texts(entry, 'publish.allow'))}"
     yield "ready", entry.get("health") or ("when its port is open" if entry["routes"] else "after 5 s")
     yield "metrics", entry.get("metrics")

@@ -6,7 +6,6 @@ from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
 from freehold.model.needs import KINDS
-from freehold.service_data.service_texts import values_at
 
 # The keys whose values are names, with the kind of each.
 KEYS = {
@@ -26,9 +25,14 @@ class Use(NamedTuple):
     key: str
 
 
-def texts(entry: Mapping[str, Any], key: str) -> list[str]:
-    """Return the values of a key such as routes.host."""
-    return list(map(str, values_at(entry, key)))
+def texts(value: object, key: str) -> list[str]:
+    """Return the values of a key such as routes.host, from all items of each list on the way."""
+    if isinstance(value, list):
+        return [text for item in value for text in texts(item, key)]
+    if not key:
+        return [] if value is None else [str(value)]
+    first, _, rest = key.partition(".")
+    return texts(value.get(first), rest) if isinstance(value, Mapping) else []
 
 
 def of_need(service: str, kind: str, need: Mapping[str, Any]) -> tuple[str, str]:

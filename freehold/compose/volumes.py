@@ -9,10 +9,8 @@ from pathlib import PurePosixPath
 
 from freehold.compose.fields import Fields
 from freehold.compose.service import ONLY_LOCAL, Service, slug
-
-TEMPORARY = "/tmp"  # noqa: S108  (in the container, which always has it)
-# The group whose host runs services with volumes, unless they name another.
-GROUP = "volumes"
+from freehold.model.forms import NAME_PATTERN
+from freehold.model.volumes import GROUP, TEMPORARY
 
 
 @dataclass(frozen=True)
@@ -65,7 +63,7 @@ def _named(service: Service, mount: Mount) -> str:
             f"volumes: the platform creates {mount.source} as a folder of its own. Remove `external`, `driver`, "
             "`driver_opts` and `subpath`, and copy the files in after the deploy (docs/how-to/volumes.md)."
         )
-    if not re.fullmatch("[a-z][a-z0-9-]{0,39}", name):
+    if not re.fullmatch(NAME_PATTERN, name):
         service.problems.append(
             f"volumes: {name} is no valid name. Give {mount.source} a `name` of at most 40 characters, a letter first."
         )

@@ -12,7 +12,7 @@ import rich_click as click
 
 from freehold import __version__, paths
 from freehold.controller import specs
-from freehold.dev import command_docs, needs_docs, network_docs, variable_docs
+from freehold.dev import command_docs, needs_docs, network_docs, service_docs, variable_docs
 from freehold.dev.markdown import converted, described, head, row
 
 GALAXY = paths.COLLECTION / "galaxy.yml"
@@ -62,7 +62,7 @@ def outdated(program: click.Group) -> dict[Path, str]:
     wanted = {role.path / "README.md": readme(role) for role in specs.roles()}
     wanted |= {reference.PAGE: reference.page() for reference in (network_docs, variable_docs)}
     wanted |= command_docs.pages(program)
-    wanted |= needs_docs.files()
+    wanted |= needs_docs.files() | service_docs.files()
     wanted[GALAXY] = re.sub(r"(?m)^version: .*", f"version: {__version__}", GALAXY.read_text())
     return {path: text for path, text in wanted.items() if not path.exists() or path.read_text() != text}
 

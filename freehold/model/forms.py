@@ -18,6 +18,18 @@ class Form(msgspec.Struct, frozen=True, eq=False):
     schema: Mapping[str, object] = {}
     # Whether a message may show the wrong value.
     is_shown: bool = True
+    # Whether a wrong text stays in the section instead of the default, so that later messages can name it.
+    is_kept: bool = False
+    # What stands between "must" and `right`.
+    verb: str = "be"
+
+    def but(self, **changes: object) -> Form:
+        """Return a form that differs in these fields."""
+        return msgspec.structs.replace(self, **changes)
+
+    def or_empty(self, empty: object = "") -> Form:
+        """Return a form that also accepts an empty value or false, and reads it as `empty`."""
+        return self.but(read=lambda value: self.read(value) if value else empty)
 
 
 def text(pattern: str, right: str) -> Form:
@@ -29,6 +41,11 @@ def text(pattern: str, right: str) -> Form:
         return str(value)
 
     return Form(read, right)
+
+
+def optional_text(pattern: str, right: str) -> Form:
+    """Return the form of a text that may be empty. A wrong one is kept, because its default would mean too much."""
+    return text(pattern, right).or_empty().but(is_kept=True)
 
 
 def number(low: int, high: int | None = None, right: str = "") -> Form:
@@ -62,12 +79,37 @@ def list_of(item: Form, right: str) -> Form:
     return Form(read, right)
 
 
+def mapping_of(item: Form, right: str) -> Form:
+    """Return the form of a mapping whose keys users choose. It is refused as a whole if one value is wrong."""
+
+    def read(values: object) -> dict[str, Any]:
+        if not isinstance(values, Mapping):
+            raise TypeError(values)
+        return {str(name): item.read(value) for name, value in values.items()}
+
+    return Form(read, right)
+
+
 def _switch(value: object) -> bool:
     """Return a truth value. These are the spellings that Ansible accepts."""
     word = str(value).strip().lower()
     if word not in ("true", "yes", "on", "y", "t", "1", "1.0", "false", "no", "off", "n", "f", "0", "0.0"):
         raise ValueError(value)
     return word in ("true", "yes", "on", "y", "t", "1", "1.0")
+
+
+def _decimal(value: object) -> float:
+    """Return a number. One that is no text stays as it is, so that 512.0 is the same in files that already have it."""
+    if value is False:  # such as `retries: no`
+        return 0
+    digits = text(r"[-+]?([0-9]+\.?[0-9]*|\.[0-9]+)", "").read(value)
+    return value if isinstance(value, int | float) else float(digits) if "." in digits else int(digits)
+
+
+def _whole(value: object) -> float:
+    if (found := _decimal(value)) % 1:
+        raise ValueError(value)
+    return found
 
 
 def visible(value: object) -> str:
@@ -79,3 +121,8 @@ NAME_PATTERN = "[a-z][a-z0-9-]{0,39}"
 NAME = text(NAME_PATTERN, "at most 40 lowercase letters, digits and hyphens, starting with a letter")
 TEXT = text("(?s).*", "a text")
 SWITCH = Form(_switch, "true or false")
+DECIMAL = Form(_decimal, "a number")
+WHOLE = Form(_whole, "a whole number")
+# Of a command. YAML reads words such as 10 and {} as no texts, and the units on hosts have those without quotes.
+WORD = Form(lambda value: "null" if value is None else value, "")
+ANYTHING = Form(lambda value: value, "")

@@ -10,7 +10,7 @@ from typing import Any
 
 import msgspec
 
-from freehold.model.section import Key, Section, keys
+from freehold.model.section import Key, Reader, Section, keys
 
 
 def json_schema(section: type[Section]) -> dict[str, Any]:
@@ -28,6 +28,8 @@ def json_schema(section: type[Section]) -> dict[str, Any]:
 def _property(key: Key, description: str | None) -> dict[str, Any]:
     if key.form is None:
         schema = json_schema(key.kind)
+    elif isinstance(key.form, Reader):
+        schema = key.form.schema()
     else:
         schema = ({} if key.kind is object else msgspec.json.schema(key.kind)) | dict(key.form.schema)
     if key.is_list:

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from functools import cache
 from types import NoneType, UnionType
-from typing import Annotated, Any, ClassVar, NamedTuple, TypeVar, Union, get_args, get_origin
+from typing import Annotated, Any, ClassVar, Literal, NamedTuple, Self, TypeVar, Union, get_args, get_origin
 
 import msgspec
 
@@ -13,7 +13,9 @@ from freehold.model import forms
 from freehold.model.forms import Form, visible
 
 # The form of a value whose annotation names none.
-USUAL_FORMS = {str: forms.TEXT, bool: forms.SWITCH, int: forms.number(0), object: Form(lambda value: value, "")}
+USUAL_FORMS = {str: forms.TEXT, bool: forms.SWITCH, int: forms.WHOLE, float: forms.DECIMAL, object: forms.ANYTHING}
+
+Cause = Literal["wrong value", "wrong type", "missing key", "unknown key"]
 
 
 class Problem(NamedTuple):
@@ -21,6 +23,11 @@ class Problem(NamedTuple):
 
     key: str
     message: str
+    cause: Cause = "wrong value"
+
+    def is_about(self, *keys: str) -> bool:
+        """Return whether it is about one of these keys, or a key below them."""
+        return any(f"{self.key}.".startswith(f"{key}.") for key in keys)
 
 
 class Place(msgspec.Struct, frozen=True):
@@ -45,13 +52,13 @@ class Place(msgspec.Struct, frozen=True):
         """Return the same place under a name of its own, such as "the schedule report of shop"."""
         return msgspec.structs.replace(self, owner=owner, implied=self.key)
 
-    def report(self, message: str) -> None:
+    def report(self, message: str, cause: Cause = "wrong value") -> None:
         """Add a problem."""
-        self.problems.append(Problem(self.key, message))
+        self.problems.append(Problem(self.key, message, cause))
 
-    def refuse(self, right: str, value: object) -> None:
+    def refuse(self, right: str, value: object, cause: Cause = "wrong value") -> None:
         """Add the usual problem, which has the key, the remedy and the value."""
-        self.report(f"{self} must be {right} (it is {visible(value)})")
+        self.report(f"{self} must be {right} (it is {visible(value)})", cause)
 
     @property
     def messages(self) -> list[str]:
@@ -62,8 +69,8 @@ class Place(msgspec.Struct, frozen=True):
 class Section(msgspec.Struct, frozen=True, kw_only=True):
     """A mapping with known keys. Each field is a key: its annotation has the form, and its docstring the description.
 
-    An annotation is `Annotated[TYPE, FORM]`, a type of USUAL_FORMS, a Section, or `tuple[X, ...]` or `X | None` of
-    these. A field without a default is required.
+    An annotation is `Annotated[TYPE, a Form or Reader]`, a type of USUAL_FORMS, a Section, or `tuple[X, ...]` or
+    `X | None` of these. A field without a default is required.
     """
 
     # What a message suggests instead of a value that is no mapping.
@@ -76,9 +83,24 @@ class Section(msgspec.Struct, frozen=True, kw_only=True):
         """Return the place that messages about this mapping name."""
         return place
 
-    def check(self, place: Place) -> Iterator[str]:
-        """Yield a message for each mistake that involves several keys."""
+    def complete(self) -> Self:
+        """Return the section with the defaults that depend on other keys."""
+        return self
+
+    def check(self, place: Place) -> Iterator[str | Problem]:
+        """Yield each mistake that involves several keys: a message, or a problem that names the key to change."""
         yield from ()
+
+    def with_defaults(self, **values: object) -> Self:
+        """Return the section with these values for the keys that the inventory does not have."""
+        return msgspec.structs.replace(self, **{key: values[key] for key in values if key not in self.given})
+
+
+class Reader(NamedTuple):
+    """Reads a key whose own keys are not fixed, and reports each mistake in it by itself."""
+
+    read: Callable[[Any, Place], object]
+    schema: Callable[[], dict[str, Any]]
 
 
 class Key(NamedTuple):
@@ -86,7 +108,7 @@ class Key(NamedTuple):
 
     attribute: str
     kind: Any
-    form: Form | None
+    form: Form | Reader | None
     is_list: bool
     default: object  # msgspec.NODEFAULT if the key is required
 
@@ -118,23 +140,23 @@ def parse(section: type[S], given: object, place: Place) -> S | None:
     mistakes. The result is None if `given` is no mapping, or has no valid value for a required key.
     """
     if not isinstance(given, Mapping):
-        place.refuse(f"a mapping such as {section.example}", given)
+        place.refuse(f"a mapping such as {section.example}", given, "wrong type")
         return None
     known, place, values = keys(section), section.locate(given, place), {}
     for name, value in given.items():
         if name not in known:
-            place.report(f"{place} can have {', '.join(known)} (it has {visible(name)})")
+            place.report(f"{place} can have {', '.join(known)} (it has {visible(name)})", "unknown key")
         elif value is not None and (read := _read_key(known[name], value, place.at(name))) is not None:
             values[str(name)] = read
     missing = [name for name, key in known.items() if key.default is msgspec.NODEFAULT and name not in values]
     for name in missing:
         if given.get(name) is None:
-            place.at(name).report(f"{place.at(name)} is missing: add it")
+            place.at(name).report(f"{place.at(name)} is missing: add it", "missing key")
     if missing:
         return None
     result = section(given=tuple(values), **{known[name].attribute: value for name, value in values.items()})
-    for message in result.check(place):
-        place.report(message)
+    result = result.complete()
+    place.problems.extend(Problem(place.key, one) if isinstance(one, str) else one for one in result.check(place))
     return result
 
 
@@ -144,24 +166,25 @@ def _read_key(key: Key, value: object, place: Place) -> Any:  # noqa: ANN401  (t
     if isinstance(value, list):
         return tuple(read for item in value if (read := _read_value(key, item, place)) is not None)
     if isinstance(value, Mapping):
-        place.refuse("a list", value)
+        place.refuse("a list", value, "wrong type")
     elif value != "":
         shown = visible(value)
-        place.report(f"services.{place.key} must be a list (it is {shown}). Write it in brackets: [{shown}]")
+        message = f"services.{place.key} must be a list (it is {shown}). Write it in brackets: [{shown}]"
+        place.report(message, "wrong type")
     return None
 
 
 def _read_value(key: Key, value: object, place: Place) -> object:
-    if key.form is None:
+    form = key.form
+    if form is None:
         return parse(key.kind, value, place)
+    if isinstance(form, Reader):
+        return form.read(value, place)
     try:
-        return key.form.read(value)
+        return form.read(value)
     except (TypeError, ValueError):
-        if key.form.is_shown:
-            place.refuse(key.form.right, value)
-        else:
-            place.report(f"{place} must be {key.form.right}")
-        return None
+        place.report(f"{place} must {form.verb} {form.right}" + f" (it is {visible(value)})" * form.is_shown)
+        return value if form.is_kept and isinstance(value, str) else None
 
 
 def plain(section: Section, *, only_given: bool = False) -> dict[str, Any]:

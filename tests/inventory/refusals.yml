@@ -56,6 +56,9 @@ topology:
     says: [topology_access.ports must be a list, "[8080]"]
   - change: {command: serve}
     says: [services.command must be a list, "[serve]"]
+  - change: {replica: 2, routes: [{path: /, timeout: 5}], scaling: {min: 1, max: 2}}
+    says: ["services: orders-api can have name, image,", (it has replica), "`routes` of orders-api can have path,",
+           "`scaling.metrics` of orders-api is missing"]
 pki:
   - vars: {topology_state_dir: ""}
     says: [topology_state_dir is empty]

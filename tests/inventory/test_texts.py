@@ -17,21 +17,18 @@ import pytest
 import yaml
 from ansible_collections.freehold.platform.plugins.filter import (
     edge_limits,
-    edge_routes,
     edge_tcp,
     needs,
-    schedules,
-    service_container,
-    service_defaults,
-    task_options,
+    services,
     waf_operations,
     waf_options,
 )
 
-from freehold.controller import secrets, specs
-from freehold.model import section
-from freehold.model.needs import KINDS
-from freehold.service_data import image_names, service_texts
+from freehold.controller import secrets
+from freehold.model import images
+from freehold.model.schema import json_schema
+from freehold.model.service import Service
+from freehold.model.services import read_services
 from tests.inventory.conftest import ROOT, Inventory, run_playbook
 from tests.support.texts import ENDS, ENTRIES, MARK, WHOLE, Place, key_of, places, spoiled
 
@@ -49,15 +46,13 @@ WRONG = {
     "metrics": "/metrics\n  http-request deny",
     "pre_deploy": ["migrate", ";", "true"],
 }
-# The argument specs do not describe what these keys contain.
+# The model does not describe what these keys contain.
 RAW = {
-    "task": task_options.DEFAULTS,
     "limits": edge_limits.DEFAULTS,
     "publish": edge_tcp.DEFAULTS | edge_tcp.FOR_SERVICES,
     "waf": waf_options.KEYS,
     "settings": ["LEVEL"],
     "aliases": ["postgres"],
-    "needs": [f"{kind}.{key}" for kind, need in KINDS.items() for key in section.keys(need)],
 }
 # The roles that write files from entries, by a host that has them.
 FILES: dict[str, dict[str, object]] = {
@@ -75,19 +70,18 @@ FILES: dict[str, dict[str, object]] = {
 }
 
 
-def _keys(options: Mapping[str, Any], above: str = "") -> Iterator[str]:
-    for name, option in options.items():
-        key = above + name
+def _keys(schema: Mapping[str, Any], above: str = "") -> Iterator[str]:
+    for name, option in schema["properties"].items():
+        key, item = above + name, option.get("items", option)
         yield from (f"{key}.{one}" for one in RAW.get(key, ()))
-        if "options" in option:
-            yield from _keys(option["options"], f"{key}.")
+        if "properties" in item:
+            yield from _keys(item, f"{key}.")
         elif key not in RAW:
             yield key
 
 
 def test_every_key_is_tried() -> None:
-    options = specs.read(ROOT / "roles/topology").options["services"]["options"]
-    assert set(_keys(options)) == {key_of(place) for entry in ENTRIES for place in places(entry)}
+    assert set(_keys(json_schema(Service))) == {key_of(place) for entry in ENTRIES for place in places(entry)}
 
 
 def test_every_role_that_reads_entries_is_rendered() -> None:
@@ -99,16 +93,13 @@ def test_every_role_that_reads_entries_is_rendered() -> None:
 def problems(given: dict[str, Any]) -> list[str]:
     """Return what the filters of the roles' rules say about an entry."""
     entry = {"image": IMAGE, **given}
-    full = needs.with_needs(service_defaults.with_defaults({"routes": [], "egress": [], **entry}))
+    full = services.complete_services([entry], {})[0]
     wafs = [waf_operations.with_shapes(one, str(ROOT)) for one in waf_options.wafs([full])]
     return [
-        *service_texts.text_problems(full),
-        *([] if image_names.is_usable(full["image"]) else ["`image`"]),
+        *(problem.message for problem in read_services([entry])[1]),
+        *([] if images.is_usable(full["image"]) else ["`image`"]),
         *needs.all_needs([entry], "https://example.com", EXTERNAL)["problems"],
-        *service_container.container_problems(full),
-        *schedules.schedule_problems(full),
         *edge_limits.edge_limits([full])["problems"],
-        *edge_routes.cache_problems([full]),
         *edge_tcp.edge_tcp([entry], {}, [], {})["problems"],
         *(text for one in wafs for text in one["problems"]),
     ]
@@ -166,7 +157,7 @@ def _variants() -> dict[str, list[dict[str, Any]]]:
 
 def _plays(variant: str, folder: Path, names: list[str]) -> Iterator[dict[str, Any]]:
     common = {"connection": "local", "gather_facts": False, "become": False}
-    shared = ("topology_services", "topology_needs", "topology_tcp")
+    shared = ("topology_entries", "topology_services", "topology_needs", "topology_tcp")
     yield common | {
         "hosts": list(FILES),
         "vars": {"services": f"{{{{ variants.{variant} }}}}"},

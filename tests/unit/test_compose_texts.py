@@ -19,7 +19,7 @@ from freehold.compose.inventory import Inventory
 from freehold.compose.plan import make
 from freehold.compose.variables import Variables
 from freehold.errors import UserError
-from freehold.service_data import service_texts
+from freehold.model.services import text_problems
 from tests.support.texts import ENDS, ENTRIES, MARK, WHOLE, key_of, places, spoiled
 
 HOSTS = Inventory({"app": 1, "volumes": 1}, grants=[{"project": "shop", "secret": "key"}])
@@ -96,7 +96,7 @@ def test_each_text_is_refused_or_stays_text(tmp_path: Path, name: str) -> None:
             for is_name in (False, True) if place[-1] == "LEVEL" else (False,):
                 printed, found = planned(spoiled(valid, place, text, is_name=is_name))
                 assert not re.search(f"[\r\n]{MARK}", printed), printed
-                assert not [problem for entry in found for problem in service_texts.text_problems(entry)]
+                assert not [problem for entry in found for problem in text_problems(entry)]
                 # What Compose calls by another name than the entry does.
                 other = {"healthcheck": "health", "settings": "environment", "links": "depends_on"}
                 words = [word for key in place if key not in ("services", "web") for word in (key, other.get(str(key)))]

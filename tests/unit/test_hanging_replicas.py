@@ -9,11 +9,12 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 
+from freehold.model.services import read_services
 from tests.support import plugins
 from tests.support.site import ROOT
 
-containers = plugins.load("filter/service_container")
-WEB = {"name": "blog", "kind": "web", "task": {}, "health": "/", "writable": [], "aliases": {}, "needs": {}}
+services = plugins.load("filter/services")
+WEB = {"name": "blog", "image": "", "kind": "web", "health": "/"}
 
 
 @pytest.mark.parametrize(
@@ -29,8 +30,8 @@ WEB = {"name": "blog", "kind": "web", "task": {}, "health": "/", "writable": [],
 def test_only_services_that_ask_for_it_are_watched(keys: dict[str, object], seconds: list[int]) -> None:
     """A program may be silent during a long job."""
     service = WEB | {"number": 1, "port": 80} | keys
-    assert containers.container_problems(service) == []
-    watched = plugins.load("filter/service_files").watched_services([service], "10.88")
+    assert read_services([service])[1] == []
+    watched = plugins.load("filter/service_files").watched_services(services.complete_services([service], {}), "10.88")
     assert [one["hang_seconds"] for one in watched] == seconds
 
 
@@ -43,8 +44,8 @@ def test_only_services_that_ask_for_it_are_watched(keys: dict[str, object], seco
 )
 def test_wrong_values_are_refused(keys: dict[str, object], cause: str) -> None:
     """The message names the service."""
-    (problem,) = containers.container_problems(WEB | keys)
-    assert f"`hang_seconds` of blog {cause}" in problem
+    (problem,) = read_services([WEB | keys])[1]
+    assert f"`hang_seconds` of blog {cause}" in problem.message
 
 
 def test_an_error_is_an_answer_and_a_closed_port_is_none(monkeypatch: pytest.MonkeyPatch) -> None:

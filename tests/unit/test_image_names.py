@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from freehold.errors import UserError
+from freehold.model import images
 from freehold.service_data import image_names
 from tests.support import archives
 
@@ -33,12 +34,12 @@ DIGEST = f"sha256:{'a' * 64}"
     ],
 )
 def test_a_name_must_say_where_the_image_is(image: str, archive: str, is_usable: bool) -> None:
-    assert image_names.is_usable(image, archive) == is_usable
+    assert images.is_usable(image, archive) == is_usable
 
 
 def test_a_long_name_is_refused_quickly() -> None:
     began = time.process_time()
-    assert not image_names.is_usable("a." * 50_000 + "!")
+    assert not images.is_usable("a." * 50_000 + "!")
     assert time.process_time() - began < 1
 
 

@@ -6,9 +6,9 @@ from typing import Any
 from urllib.parse import urlsplit
 
 import pytest
-from ansible_collections.freehold.platform.plugins.filter.needs import all_needs, needs_given, with_needs
-from ansible_collections.freehold.platform.plugins.filter.service_defaults import with_defaults
+from ansible_collections.freehold.platform.plugins.filter.needs import all_needs, needs_given
 from ansible_collections.freehold.platform.plugins.filter.service_files import service_files
+from ansible_collections.freehold.platform.plugins.filter.services import complete_services
 
 from freehold.model import components
 from freehold.model.needs import KINDS
@@ -26,7 +26,7 @@ def service(name: str = "shop", **keys: object) -> dict[str, Any]:
     empty: dict[str, Any] = {key: [] for key in ("egress", "secrets", "pre_deploy", "pre_deploy_secrets", "routes")}
     limits = {"least": 1, "port": 0, "memory_mb": 64, "cpus": 1, "drain_seconds": 1}
     entry = {"name": name, "number": 7, "gateway": "10.89.7.1", "settings": {}, **limits, **empty, **keys}
-    return with_needs(with_defaults(entry))
+    return complete_services([entry], {})[0]
 
 
 def given(one: dict[str, Any], secret: str = "old", step: object = None, **external: object) -> dict[str, Any]:  # noqa: S107

@@ -7,7 +7,9 @@ import shutil
 import subprocess
 
 import pytest
-from ansible_collections.freehold.platform.plugins.filter.schedules import read_schedules, schedule_problems
+from ansible_collections.freehold.platform.plugins.filter.service_files import read_schedules
+
+from freehold.model.services import problems_about
 
 
 def service(**keys: object) -> dict[str, object]:
@@ -48,7 +50,7 @@ def test_systemd_runs_it_when_cron_would(cron: str, zone: str, times: str) -> No
     ids=str,
 )
 def test_a_wrong_value_is_named(wrong: dict[str, object]) -> None:
-    (problem,) = schedule_problems(service(**wrong))
+    (problem,) = problems_about(service(**wrong), "schedules")
     assert f"`{next(iter(wrong))}`" in problem
 
 

@@ -6,11 +6,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 from urllib.parse import unquote
 
-from ansible_collections.freehold.platform.plugins.filter.service_volumes import read_volumes
-
 from freehold.model.need import IN_COMMANDS, OWN, USE
 from freehold.model.needs import read_needs
 from freehold.model.section import Place
+from freehold.model.volumes import mounts
 from freehold.service_data.secret_versions import current
 
 # The kind of a thing, its name, and what is allowed.
@@ -67,7 +66,7 @@ def _services(inventory: Mapping[str, Any]) -> Iterator[tuple[str, ...]]:
         needs = read_needs(service["needs"], Place(service["name"]))
         rights = [
             *(right for need in needs.values() for right in need.rights()),
-            *(("volume", one.name, "read" if one.mode == "ro" else USE) for one in read_volumes(service)[0]),
+            *(("volume", one.name, "read" if one.mode == "ro" else USE) for one in mounts(service["volumes"])),
             *_by_values(values, passwords, egress),
             *((*one[:2], one[2] + IN_COMMANDS) for one in _by_values([*map(secrets.get, once)], passwords, egress)),
             *(("secret", name, "read") for name in [*service["secrets"], *own]),

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from typing import Any
 from urllib.parse import unquote_to_bytes, urlsplit
 
-DEFAULT_TIMEOUT_MS = 2000
-DEFAULT_RETRIES = 1
-CACHES = ("anonymous", "everybody")
+from freehold.model.routes import Route
+from freehold.model.section import Place, parse
+from freehold.model.services import problems_about
+
 # What some servers read as a slash, or as parameters of a segment. The quantifier never backtracks.
 SEPARATOR = r"(?:[/\\]|%2f|%5c|;[^/]*+)"
 
@@ -23,17 +23,17 @@ def edge_routes(services: list[dict[str, Any]]) -> list[dict[str, Any]]:
         {
             "service": str(service["name"]),
             "platform": service.get("kind") != "web",
-            "host": str(route.get("host") or "").lower(),
-            "path": str(route["path"]),
-            "exact": bool(route.get("exact")),
-            "end": str(route.get("end") or ""),
-            "method": str(route.get("method") or "").upper(),
+            "host": route.host.lower(),
+            "path": route.path,
+            "exact": route.exact,
+            "end": route.end,
+            "method": route.method.upper(),
             "backend": _backend(service, route),
-            "cache": _cache(route),
+            "cache": route.cached_for,
             "hidden": _hidden(service, route),
         }
         for service in services
-        for route in service.get("routes") or []
+        for route in _routes(service)
     ]
     return sorted(
         routes,
@@ -66,8 +66,8 @@ def edge_backends(services: list[dict[str, Any]]) -> list[dict[str, Any]]:
     """
     backends: dict[str, dict[str, Any]] = {}
     for service in services:
-        checked_by = ""
-        for route in service.get("routes") or []:
+        checked_by, routes = "", _routes(service)
+        for route in routes:
             name = _backend(service, route)
             if name not in backends:
                 backends[name] = {
@@ -75,19 +75,19 @@ def edge_backends(services: list[dict[str, Any]]) -> list[dict[str, Any]]:
                     "service": str(service["name"]),
                     "group": str(service.get("hosts") or "app"),
                     "health": str(service["health"] or "/"),
-                    "timeout_ms": _timeout(route),
-                    "retries": _retries(route),
-                    "retry_posts": bool(route.get("retry_posts")),
+                    "timeout_ms": int(route.timeout_ms),
+                    "retries": int(route.retries),
+                    "retry_posts": route.retry_posts,
                     "sticky": bool(service.get("sticky")),
                     "canary": service.get("kind") == "web",
                     # Its requests are short and go to replicas, so waiting means overload.
-                    "watched": service.get("kind") == "web" and _timeout(route) > 0,
+                    "watched": service.get("kind") == "web" and route.timeout_ms > 0,
                     "checked_by": checked_by,
                     "uploads": False,
                 }
                 checked_by = checked_by or name
         # Streams have so many places on each host that their uploads need no others.
-        if longest := max(map(_timeout, service.get("routes") or []), default=0):
+        if longest := max((int(route.timeout_ms) for route in routes), default=0):
             name = f"{service['name']}_uploads"
             own = {"name": name, "timeout_ms": longest, "retries": 1, "retry_posts": False, "uploads": True}
             backends[name] = backends[checked_by] | own | {"checked_by": checked_by, "watched": False}
@@ -101,33 +101,26 @@ def longest_request_ms(backends: list[dict[str, Any]], stream_ms: int) -> int:
 
 def uses_cache(services: list[dict[str, Any]], buckets: dict[str, Any]) -> bool:
     """Return whether a route or a bucket is cached."""
-    return bool(buckets) or any(_cache(route) for service in services for route in service.get("routes") or [])
+    return bool(buckets) or any(route.cached_for for service in services for route in _routes(service))
 
 
 def cache_problems(services: list[dict[str, Any]]) -> list[str]:
     """Return a message for each route with a wrong `cache`."""
-    return [
-        f"`cache` of the route {route['path']} of {service['name']} must be one of off, {', '.join(CACHES)} "
-        f"(it is {_cache(route)})"
-        for service in services
-        for route in service.get("routes") or []
-        if _cache(route) not in ("", *CACHES)
-    ]
+    return [message for service in services for message in problems_about(service, "routes.cache")]
 
 
-def _cache(route: object) -> str:
-    # YAML reads `off` as false. Routes that are no mappings are refused by their type.
-    given = str((isinstance(route, Mapping) and route.get("cache")) or "off").strip().lower()
-    return "" if given == "off" else given
+def _routes(service: dict[str, Any]) -> list[Route]:
+    """Return the routes of an item of `topology_services` or `topology_host_services`."""
+    return [route for one in service.get("routes") or [] if (route := parse(Route, one, Place("")))]
 
 
-def _hidden(service: dict[str, Any], route: dict[str, Any]) -> str:
+def _hidden(service: dict[str, Any], route: Route) -> str:
     """Return a regular expression for the service's metrics if the route includes them without naming them.
 
     It matches their path and all below it, in any spelling that a server may accept. Use it without regard to case.
     """
-    metrics, named = _segments(str(service.get("metrics") or "").partition("?")[0]), _segments(str(route["path"]))
-    if route.get("exact") or len(named) >= len(metrics) or metrics[: len(named)] != named:
+    metrics, named = _segments(str(service.get("metrics") or "").partition("?")[0]), _segments(route.path)
+    if route.exact or len(named) >= len(metrics) or metrics[: len(named)] != named:
         return ""
     segments = "".join(f"{SEPARATOR}++{''.join(map(_spellings, segment))}" for segment in metrics)
     return f"^{segments}(?:$|%00|{SEPARATOR})"
@@ -141,18 +134,8 @@ def _spellings(byte: int) -> str:
     return rf"(?:\x{byte:02x}|%{byte:02x}|%{bytes([byte]).upper().hex()})"
 
 
-def _backend(service: dict[str, Any], route: dict[str, Any]) -> str:
-    return f"{service['name']}_{_timeout(route)}_{_retries(route)}" + (
-        "_retry_posts" if route.get("retry_posts") else ""
-    )
-
-
-def _retries(route: dict[str, Any]) -> int:
-    return int(route.get("retries", DEFAULT_RETRIES))
-
-
-def _timeout(route: dict[str, Any]) -> int:
-    return int(route.get("timeout_ms", DEFAULT_TIMEOUT_MS))
+def _backend(service: dict[str, Any], route: Route) -> str:
+    return f"{service['name']}_{int(route.timeout_ms)}_{int(route.retries)}" + "_retry_posts" * route.retry_posts
 
 
 class FilterModule:

@@ -6,8 +6,9 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-UP = {"window_seconds": 0, "step": 4, "pause_seconds": 15}
-DOWN = {"window_seconds": 300, "step": 1, "pause_seconds": 60}
+from freehold.model.scaling import METRIC_NAME, Down, Up
+from freehold.model.section import plain
+
 # Each host reports these metrics for its replicas, and Prometheus scrapes them every two seconds
 # (roles/service/files/replicas.py).
 QUERIES = {
@@ -33,7 +34,6 @@ KNOWN = {"app": ("cpu", "replicas"), "postgres": ("cpu", "queries")}
 ADDED = {"postgres": "replica"}
 # The maximum of roles/patroni.
 REPLICAS_MAX = 3
-NAME = re.compile("[a-z][a-z0-9_]*")
 
 
 def spread(replicas: int, hosts: Sequence[str]) -> dict[str, int]:
@@ -54,8 +54,8 @@ def scaling_policies(services: Sequence[Mapping[str, Any]]) -> list[dict[str, An
             "min": int(service["scaling"]["min"]),
             "max": int(service["scaling"]["max"]),
             "metrics": [_metric(metric, _known(service)) for metric in service["scaling"]["metrics"]],
-            "up": UP | service["scaling"].get("up", {}),
-            "down": DOWN | service["scaling"].get("down", {}),
+            "up": plain(Up()) | service["scaling"].get("up", {}),
+            "down": plain(Down()) | service["scaling"].get("down", {}),
         }
         for service in services
         if service["scaling"]
@@ -118,7 +118,7 @@ def host_policy_problems(
         "`metrics` must not be empty. Name what the hosts should follow, such as cpu.": not metrics,
         f"`metrics` can name {known}, each once (it names {', '.join(names)}). Any other name needs a `query`, and has "
         "only lower-case letters, digits and _.": (
-            any(not metric["expr"] or not NAME.fullmatch(metric["name"]) for metric in metrics)
+            any(not metric["expr"] or not re.fullmatch(METRIC_NAME, metric["name"]) for metric in metrics)
             or len(set(names)) < len(names)
         ),
         "each `target` of `metrics` must be more than 0.": any(metric["target"] <= 0 for metric in metrics),
@@ -170,42 +170,9 @@ def _here(
     return {"replicas": min(spread(now, here)[host], bound), "least": spread(least, hosts)[host], "most": bound}
 
 
-def narrow_policies(policies: Sequence[Mapping[str, Any]]) -> list[str]:
-    """Return the services whose maximum is less than their minimum."""
-    return [str(policy["name"]) for policy in policies if policy["max"] < policy["min"]]
-
-
-def unanswerable_policies(services: Sequence[Mapping[str, Any]]) -> list[str]:
-    """Return the services whose policy has a metric twice, or counts requests although the service gets none."""
-    found = []
-    for service in services:
-        names = [metric["name"] for metric in service["scaling"].get("metrics", []) if not metric.get("query")]
-        every = [metric["name"] for metric in service["scaling"].get("metrics", [])]
-        if len(every) > len(set(every)) or ({"in_flight", "rate"} & set(names) and service["kind"] != "web"):
-            found.append(str(service["name"]))
-    return found
-
-
-def crowded_policies(policies: Sequence[Mapping[str, Any]], groups: Mapping[str, list[str]], most: int) -> list[str]:
-    """Return the services that may have more than `most` replicas on a host."""
-    return [
-        str(policy["name"])
-        for policy in policies
-        if policy["max"] > int(most) * len(groups.get(policy["hosts"], [policy["name"]]))
-    ]
-
-
 class FilterModule:
     """The filters of this file."""
 
     def filters(self) -> dict[str, Any]:
         """Return them by name."""
-        return {
-            "crowded_policies": crowded_policies,
-            "host_policies": host_policies,
-            "host_policy_problems": host_policy_problems,
-            "narrow_policies": narrow_policies,
-            "placed": placed,
-            "scaling_policies": scaling_policies,
-            "unanswerable_policies": unanswerable_policies,
-        }
+        return {one.__name__: one for one in (host_policies, host_policy_problems, placed, scaling_policies)}

@@ -3,52 +3,16 @@
 from __future__ import annotations
 
 import json
-import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from ansible_collections.freehold.platform.plugins.filter.service_volumes import FOLDER, volume_options
+from ansible_collections.freehold.platform.plugins.filter.service_volumes import volume_options
 
-# With an alias, the usual port of a need leads to this one of `topology_ports`.
-USUAL_PORTS = {"postgres": (5432, "postgres_read_write"), "valkey": (6379, "valkey_out")}
-HOST_NAME = r"(?!localhost$)[A-Za-z0-9][A-Za-z0-9_.-]{0,62}"
-TEMPORARY = "/tmp"  # noqa: S108  (in the container)
+from freehold.model.needs import KINDS
+from freehold.model.volumes import TEMPORARY
+
 TMPFS = "rw,nosuid,nodev,size=64m,mode=1777"
 FIRST_OPEN_PORT = 1024
-LEAST_HANG_SECONDS = 20
-
-
-def _hang_problems(service: Mapping[str, Any]) -> list[str]:
-    name, seconds = service["name"], service.get("hang_seconds")
-    if seconds in (None, 0, "0"):
-        return []
-    if not str(seconds).isdecimal() or int(seconds) < LEAST_HANG_SECONDS:
-        return [f"`hang_seconds` of {name} must be at least {LEAST_HANG_SECONDS}, or 0 for never (it is {seconds})"]
-    return [] if service["health"] else [f"`hang_seconds` of {name} needs `health`, the path that is checked"]
-
-
-def container_problems(service: Mapping[str, Any]) -> list[str]:
-    """Return a message for each wrong value of `hang_seconds`, `writable` and `aliases`."""
-    name, folders, aliases = service["name"], service["writable"], service["aliases"]
-    problems = _hang_problems(service)
-    if not _all_match(FOLDER, folders):
-        problems.append(
-            f"`writable` of {name} must list folders such as [/var/cache], outside of /proc, /sys, /dev and "
-            f"/run/secrets (it is {folders})"
-        )
-    if not isinstance(aliases, Mapping) or not all(_all_match(HOST_NAME, names) for names in aliases.values()):
-        return [*problems, f"`aliases` of {name} must list host names, such as {{postgres: [db]}} (it is {aliases})"]
-    own = [kind for kind, need in service["needs"].items() if not need.get("from") and not need.get("cluster")]
-    return problems + [
-        f"`aliases` of {name} must be for postgres or valkey of its `needs`, without `from` and `cluster` "
-        f"(it has {kind})"
-        for kind in aliases
-        if kind not in USUAL_PORTS or kind not in own
-    ]
-
-
-def _all_match(pattern: str, values: object) -> bool:
-    return isinstance(values, list) and all(re.fullmatch(pattern, str(value)) for value in values)
 
 
 def container_options(service: Mapping[str, Any]) -> list[str]:
@@ -86,7 +50,8 @@ def job_options(container: Mapping[str, Any]) -> list[str]:
 
 def alias_ports(service: Mapping[str, Any], ports: Mapping[str, int]) -> list[list[int]]:
     """Return the usual port of each need with an alias, and the port of the host proxy that it leads to."""
-    return [[usual, ports[own]] for kind, (usual, own) in USUAL_PORTS.items() if kind in service["aliases"]]
+    aliased = (need.usual_port for kind, need in KINDS.items() if need.usual_port and kind in service["aliases"])
+    return [[usual, ports[own]] for usual, own in aliased]
 
 
 def unit_words(words: Iterable[object]) -> str:
@@ -103,4 +68,4 @@ class FilterModule:
 
     def filters(self) -> dict[str, Any]:
         """Return them by name."""
-        return {one.__name__: one for one in (container_problems, container_options, alias_ports, unit_words)}
+        return {one.__name__: one for one in (container_options, alias_ports, unit_words)}

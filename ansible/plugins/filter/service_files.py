@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
+import hashlib
 import json
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from ansible_collections.freehold.platform.plugins.filter.schedules import UNITS, schedule_files
 from ansible_collections.freehold.platform.plugins.filter.service_container import job_options
 from ansible_collections.freehold.platform.plugins.filter.service_volumes import SETTINGS
-from ansible_collections.freehold.platform.plugins.filter.task_options import RUNNER_MB, replica_network
+from ansible_collections.freehold.platform.plugins.filter.services import replica_network
 
+from freehold.model.schedules import Schedule
+from freehold.model.section import Place, parse
+from freehold.model.tasks import RUNNER_MB
 from freehold.service_data.secret_versions import Secret, current
 
+UNITS = "/etc/systemd/system"
 QUADLETS = "/etc/containers/systemd/freehold"
 HOME = "/etc/freehold/services"
 # A service owns 1,000,000 user and group IDs: 1NNN000000 to 1NNN999999, where NNN is its own number. Replica R has the
@@ -110,6 +114,32 @@ def _replicas(container: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
         yield {"link": f"../{unit}.service", "dest": RUNNER_LINK.format(service["name"])}
 
 
+def read_schedules(service: Mapping[str, Any]) -> list[dict[str, Any]]:
+    """Return the schedules of a service as its hosts run them, with the names of their units."""
+    schedules = (parse(Schedule, one, Place(service["name"])) for one in service["schedules"])
+    return [_timed(one, f"svc-{service['name']}.{one.name}") for one in schedules if one]
+
+
+def _timed(schedule: Schedule, unit: str) -> dict[str, Any]:
+    return {
+        "name": schedule.name,
+        "command": list(map(str, schedule.command)),
+        "timeout_seconds": schedule.timeout_seconds,
+        "retries": schedule.retries,
+        "events": (events := schedule.events),
+        "unit": f"{unit}.service",
+        # A timer that got another time would at once make up for the last such time. A new timer does not.
+        "timer": f"{unit}.{hashlib.sha256(str(events).encode()).hexdigest()[:8]}.timer",
+    }
+
+
+def _schedule_files(service: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
+    for one in read_schedules(service):
+        variables = {"owner": service["name"], "schedule": one}
+        yield {"src": "schedule.service.j2", "dest": f"{UNITS}/{one['unit']}", "vars": variables}
+        yield {"src": "schedule.timer.j2", "dest": f"{UNITS}/{one['timer']}", "vars": variables}
+
+
 def service_files(
     services: list[dict[str, Any]],
     images: dict[str, str],
@@ -176,7 +206,7 @@ def service_files(
                 files += _replicas(container)
             elif service["pre_deploy"]:
                 files.append({"src": "service.container.j2", "dest": f"{unit}-pre-deploy.container", "vars": container})
-        files += schedule_files(service)
+        files += _schedule_files(service)
         absent += [RUNNER_LINK.format(name)] * (not service["least"])
     return {"files": files, "directories": directories, "purge": purge, "absent": absent}
 
@@ -249,5 +279,5 @@ class FilterModule:
 
     def filters(self) -> dict[str, Any]:
         """Return them by name."""
-        filters = (keeper_services, secret_clashes, service_files, service_memory, watched_services)
+        filters = (keeper_services, read_schedules, secret_clashes, service_files, service_memory, watched_services)
         return {one.__name__: one for one in filters}

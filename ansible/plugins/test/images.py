@@ -5,17 +5,18 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from freehold.model import images
 from freehold.service_data import image_names
 
 
 def with_usable_image(service: Mapping[str, Any]) -> bool:
     """Return whether `image` and `archive` say where the image is."""
-    return image_names.is_usable(service["image"], service["archive"])
+    return images.is_usable(service["image"], service["archive"])
 
 
 def to_look_up(service: Mapping[str, Any]) -> bool:
     """Return whether the digest or the source of the image must be found first."""
-    return image_names.needs_lookup(service["image"], service["archive"])
+    return images.needs_lookup(service["image"], service["archive"])
 
 
 class TestModule:
@@ -25,7 +26,7 @@ class TestModule:
         """Return them by name."""
         return {
             "foreign_to": image_names.is_foreign,
-            "pinned": image_names.is_pinned,
+            "pinned": images.is_pinned,
             "to_look_up": to_look_up,
             "with_usable_image": with_usable_image,
         }

@@ -68,7 +68,7 @@ class Bucket(OwnNeed, frozen=True):
 
     public: bool = False
     """Everybody can read its objects, at `/files/NAME/KEY`."""
-    quota_mb: int | None = None
+    quota_mb: Annotated[int, forms.number(0)] | None = None
     """Maximum size in MiB, by default `swift_default_quota_mb`. With 0, only the disk limits it."""
     source: Entry | None = msgspec.field(name="from", default=None)
     """Name of an entry of `external`. The service then uses that bucket."""

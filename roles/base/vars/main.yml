@@ -29,7 +29,7 @@ __base_namesakes: >-
 __base_short_name: >-
   Give the host a short name such as {{ topology_tiers | select('in', group_names) | first | default('host') }}1, and
   set `ansible_host` to the name or address by which you reach it.
-__base_service_texts: "{{ topology_services | map('freehold.platform.text_problems') | flatten }}"
+__base_service_texts: "{{ topology_entries | map('freehold.platform.text_problems') | flatten }}"
 __base_rules:
   # Here, because the roles that create what services need come before the role service.
   - that: topology_needs.problems | length == 0

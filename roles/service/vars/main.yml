@@ -1,6 +1,5 @@
 ---
 __service_registry: "registry.{{ topology_domain }}:{{ topology_ports.registry }}"
-__service_most_replicas: 9
 
 __service_all: "{{ topology_services }}"
 __service_gateways: >-
@@ -90,122 +89,28 @@ __service_volume_settings:
 __service_purge: []
 __service_absent: []
 
-__service_numbers: "{{ __service_all | map(attribute='number') }}"
-__service_names: "{{ __service_all | map(attribute='name') }}"
-__service_webs: "{{ __service_all | selectattr('kind', 'eq', 'web') }}"
-__service_workers: "{{ __service_all | rejectattr('kind', 'eq', 'web') }}"
-__service_listening: >-
-  {{ __service_webs + __service_workers | selectattr('health')
-     + __service_workers | rejectattr('health') | selectattr('metrics') }}
-__service_bad_images: "{{ __service_all | selectattr('image') | reject('freehold.platform.with_usable_image') }}"
 __service_empty_secrets: >-
   {{ __service_secret_names | zip(__service_secret_values | map('string') | map('length')) | selectattr(1, 'eq', 0)
      | map('first') }}
-__service_unknown_egress: >-
-  {{ __service_all | map(attribute='egress') | flatten | difference(topology_endpoints) | sort }}
 __service_budget_mb: "{{ __service_here | freehold.platform.service_memory }}"
-__service_scaled: "{{ __service_all | selectattr('scaling') }}"
-__service_metrics: "{{ __service_scaled | map(attribute='scaling.metrics') | flatten }}"
-__service_bad_metrics: >-
-  {{ __service_metrics | rejectattr('query', 'defined') | map(attribute='name')
-     | reject('in', ['cpu', 'in_flight', 'rate'])
-     + __service_metrics | map(attribute='name') | reject('match', '^[a-z][a-z0-9_]*$') }}
-__service_asking_for_nothing: "{{ __service_scaled | rejectattr('scaling.metrics') | map(attribute='name') }}"
-__service_bad_targets: "{{ __service_metrics | map(attribute='target') | map('float') | select('le', 0) }}"
-__service_scalings: "{{ __service_scaled | freehold.platform.scaling_policies }}"
-__service_upside_down: "{{ __service_scalings | freehold.platform.narrow_policies }}"
-__service_crowded: "{{ __service_scalings | freehold.platform.crowded_policies(groups, __service_most_replicas) }}"
-__service_behaviours: "{{ __service_scalings | map(attribute='up') + __service_scalings | map(attribute='down') }}"
-
 __service_clashes: >-
   {{ __service_given.values() | map(attribute='clashes') | flatten
      + __service_here | freehold.platform.secret_clashes(service_secrets, __service_given) }}
-__service_problems: >-
-  {{ __service_all | map('freehold.platform.text_problems') | flatten
-     + __service_all | map('freehold.platform.container_problems') | flatten
-     + __service_all | map('freehold.platform.placeholder_problems') | flatten
-     + __service_all | map('freehold.platform.schedule_problems') | flatten
-     + __service_all | freehold.platform.volume_host_problems(groups) }}
+__service_refusals: "{{ topology_entries | freehold.platform.service_refusals(groups, topology_endpoints) }}"
 
+# freehold/model has the rules for entries. Those here are about the host, its secrets and etcd.
 __service_rules:
-  - that: __service_problems | length == 0
-    msg: "services: {{ __service_problems | join('. ') }}."
+  - that: __service_refusals | length == 0
+    msg: "{{ __service_refusals | join('\n') }}"
   # deploy.yml does not run the role base, which checks this for site.yml.
   - that: topology_needs.problems | length == 0
     msg: "services: {{ topology_needs.problems | join('. ') }}."
   - that: __service_clashes | length == 0
     msg: "services: {{ __service_clashes | join('. ') }}. Remove one of them."
-  - that: __service_names | reject('match', '^[a-z][a-z0-9-]{0,39}$') | length == 0
-    msg: >-
-      services: invalid name {{ __service_names | reject('match', '^[a-z][a-z0-9-]{0,39}$') | join(', ') }}. Use at most
-      40 lowercase letters, digits and hyphens, starting with a letter.
-  - that: __service_names | unique | length == __service_names | length
-    msg: >-
-      services: names must be unique (they are {{ __service_names | join(', ') }}). Units, records and the edge identify
-      a service by its name.
-  - that: __service_numbers | unique | length == __service_numbers | length
-    msg: >-
-      services: numbers must be unique (they are {{ __service_numbers | join(', ') }}). The number determines the
-      network and the user IDs of a service. Leave `number` out of a new service: it then gets an unused one.
-  - that: __service_numbers | select('lt', 1) | length == 0 and __service_numbers | select('gt', 200) | length == 0
-    msg: "services: numbers must be between 1 and 200 (they are {{ __service_numbers | join(', ') }})."
-  - that: __service_listening | rejectattr('port', 'in', range(1, 65536)) | length == 0
-    msg: >-
-      services: ports must be between 1 and 65535 (they are {{ __service_listening | map(attribute='port')
-      | join(', ') }}). Only a worker without `health` and `metrics` needs none.
-  - that: __service_all | rejectattr('replicas', 'in', range(0, __service_most_replicas + 1)) | length == 0
-    msg: >-
-      services: `replicas` of {{ __service_all | rejectattr('replicas', 'in', range(0, __service_most_replicas + 1))
-      | map(attribute='name') | join(', ') }} must be between 0 and {{ __service_most_replicas }} (it is
-      {{ __service_all | rejectattr('replicas', 'in', range(0, __service_most_replicas + 1)) | map(attribute='replicas')
-      | join(', ') }}). It is the number on each host.
-  - that: __service_scaled | map(attribute='scaling.min') | select('lt', 1) | length == 0
-    msg: >-
-      services: `scaling.min` must be at least 1 (it is {{ __service_scaled | map(attribute='scaling.min')
-      | select('lt', 1) | join(', ') }}). Without a replica, no metric can show that one is needed.
-  - that: __service_upside_down | length == 0
-    msg: "services: `scaling.max` of {{ __service_upside_down | join(', ') }} must be at least its `scaling.min`."
-  - that: __service_crowded | length == 0
-    msg: >-
-      services: `scaling.max` of {{ __service_crowded | join(', ') }} needs more than {{ __service_most_replicas }}
-      replicas on a host. Lower it or add hosts.
-  - that: __service_asking_for_nothing | length == 0
-    msg: >-
-      services: `scaling.metrics` of {{ __service_asking_for_nothing | join(', ') }} is empty. Add a metric that the
-      number of replicas follows, such as cpu.
-  - that: __service_bad_metrics | length == 0
-    msg: >-
-      services: `scaling.metrics` has the invalid name {{ __service_bad_metrics | join(', ') }}. Use cpu, in_flight or
-      rate, or a name of your own with a `query`. It may have lowercase letters, digits and _.
-  - that: __service_scaled | freehold.platform.unanswerable_policies | length == 0
-    msg: >-
-      services: `scaling.metrics` of {{ __service_scaled | freehold.platform.unanswerable_policies | join(', ') }} has a
-      metric twice, or counts the requests of a worker (in_flight, rate), which gets none.
-  - that: __service_bad_targets | length == 0
-    msg: >-
-      services: every `target` in `scaling.metrics` must be more than 0 (it is
-      {{ __service_bad_targets | join(', ') }}).
-  - that: __service_behaviours | map(attribute='step') | select('lt', 1) | length == 0
-      and (__service_behaviours | map(attribute='window_seconds')
-           + __service_behaviours | map(attribute='pause_seconds')) | select('lt', 0) | length == 0
-    msg: "services: in `scaling.up` and `scaling.down`, `step` must be at least 1, and all seconds must be at least 0."
-  - that: __service_bad_images | length == 0
-    msg: >-
-      services: `image` of {{ __service_bad_images | map(attribute='name') | join(', ') }} must have the form
-      REGISTRY/REPOSITORY:TAG, REPOSITORY@sha256:DIGEST, or REPOSITORY with an `archive` (it is
-      {{ __service_bad_images | map(attribute='image') | join(', ') }}).
   - that: __service_empty_secrets | length == 0
     msg: >-
       services: the secret {{ __service_empty_secrets | join(', ') }} is unknown or empty. In the lab `make up`
       generates it; elsewhere set it in inventories/NAME/group_vars/all/vault.yml.
-  - that: __service_unknown_egress | length == 0
-    msg: >-
-      services: the egress {{ __service_unknown_egress | join(', ') }} is unknown. topology_endpoints has:
-      {{ topology_endpoints | join(', ') }}.
-  - that: __service_all | map(attribute='hosts') | difference(groups) | length == 0
-    msg: >-
-      services: `hosts` must be a group of the inventory (it is {{ __service_all | map(attribute='hosts')
-      | difference(groups) | sort | join(', ') }}).
   - that: __service_budget_mb | int <= memory_mb | int
     msg: >-
       services: the replicas on {{ inventory_hostname }} may take {{ __service_budget_mb }} MB together, but memory_mb

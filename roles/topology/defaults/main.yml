@@ -237,23 +237,17 @@ topology_application: "{{ sample_shop_application if sample_shop_enabled | bool 
 services: "{{ topology_application.services | default([]) }}"
 # Further entries, by project. `freehold deploy` writes them from Compose files.
 topology_compose_services: {}
-# All these services with all keys, for roles to read.
+# All these entries as they are written, each with a number.
+topology_entries: >-
+  {{ services | freehold.platform.with_compose(topology_compose_services, topology_application)
+     | freehold.platform.numbered(topology_state_dir) }}
+# The same with all keys, for roles to read.
 topology_services: >-
-  {{ [{'archive': '', 'replicas': 1, 'port': 0, 'health': '', 'metrics': '',
-       'drain_seconds': 10, 'memory_mb': 256, 'cpus': 1.0, 'settings': {}, 'secrets': [], 'egress': [],
-       'command': [], 'pre_deploy': [], 'pre_deploy_secrets': [], 'routes': [], 'scaling': {}}]
-     | product(services | freehold.platform.with_compose(topology_compose_services, topology_application)
-     | freehold.platform.numbered(topology_state_dir))
-     | map('combine') | map('freehold.platform.settings_as_written')
-     | map('freehold.platform.with_defaults') | map('freehold.platform.with_needs')
-     | map('freehold.platform.with_other_keys', topology_application.other_keys | default({})) }}
+  {{ topology_entries | freehold.platform.complete_services(topology_application.other_keys | default({})) }}
 # Servers outside the platform that services use, by a name of your choice (docs/reference/external.md).
 external: {}
 # The databases, queues, buckets and clients that `needs` ask for, without passwords.
-topology_needs: >-
-  {{ services | freehold.platform.with_compose(topology_compose_services, topology_application)
-     | freehold.platform.numbered(topology_state_dir)
-     | freehold.platform.all_needs(topology_url, external) }}
+topology_needs: "{{ topology_entries | freehold.platform.all_needs(topology_url, external) }}"
 # Stores that have hosts, but no use in the inventory.
 topology_unused_stores: >-
   {{ topology_services

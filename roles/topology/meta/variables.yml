@@ -541,19 +541,19 @@ argument_specs:
           Further entries like those of C(services), by project. C(freehold deploy) writes them from Compose files.
         type: dict
         default: {}
+      topology_entries:
+        description: The entries of C(services) and of Compose projects as they are written, each with a number.
+        type: list
+        elements: dict
+        default: >-
+          {{ services | freehold.platform.with_compose(topology_compose_services, topology_application)
+             | freehold.platform.numbered(topology_state_dir) }}
       topology_services:
         description: The entries of C(services) with all keys, for roles to read.
         type: list
         elements: dict
         default: >-
-          {{ [{'archive': '', 'replicas': 1, 'port': 0, 'health': '', 'metrics': '',
-               'drain_seconds': 10, 'memory_mb': 256, 'cpus': 1.0, 'settings': {}, 'secrets': [], 'egress': [],
-               'command': [], 'pre_deploy': [], 'pre_deploy_secrets': [], 'routes': [], 'scaling': {}}]
-             | product(services | freehold.platform.with_compose(topology_compose_services, topology_application)
-             | freehold.platform.numbered(topology_state_dir))
-             | map('combine') | map('freehold.platform.settings_as_written')
-             | map('freehold.platform.with_defaults') | map('freehold.platform.with_needs')
-             | map('freehold.platform.with_other_keys', topology_application.other_keys | default({})) }}
+          {{ topology_entries | freehold.platform.complete_services(topology_application.other_keys | default({})) }}
       external:
         description: >-
           Servers outside the platform that services use, such as a mail relay, RDS or S3, by a name of your choice
@@ -563,10 +563,7 @@ argument_specs:
       topology_needs:
         description: The databases, queues, buckets and clients that services need, for roles to read.
         type: dict
-        default: >-
-          {{ services | freehold.platform.with_compose(topology_compose_services, topology_application)
-             | freehold.platform.numbered(topology_state_dir)
-             | freehold.platform.all_needs(topology_url, external) }}
+        default: "{{ topology_entries | freehold.platform.all_needs(topology_url, external) }}"
       topology_own_valkeys:
         description: The Valkeys that services have for themselves, with their ports, for roles to read.
         type: list
@@ -702,290 +699,7 @@ argument_specs:
           {{ topology_host_scaling | freehold.platform.host_policies(topology_services, groups, 'app')
              + topology_replica_scaling | freehold.platform.host_policies(topology_services, groups, 'postgres') }}
       services:
-        description: The services that the platform runs. docs/reference/services.md explains them with examples.
+        description: The services that the platform runs. docs/reference/services.md describes their keys.
         type: list
         elements: dict
         default: "{{ topology_application.services | default([]) }}"
-        options:
-          name:
-            description: Name of the service, also in its systemd units and its records.
-            type: str
-            required: true
-          number:
-            description: >-
-              Unique number from 1 to 200. It determines the subnet, the bridge and the user IDs of the service on every
-              host. By default, site.yml chooses one that no service has had, and records it in the state folder.
-            type: int
-          image:
-            description: >-
-              Image: REGISTRY/REPOSITORY:TAG, a name for the image in C(archive), or REPOSITORY@sha256:DIGEST in
-              the platform's registry. ansible/deploy.yml deploys and records later ones.
-            type: str
-            required: true
-          deploy_on_change:
-            description: >-
-              Whether C(freehold converge) deploys C(image) after you change it. The default is true, except for
-              REPOSITORY@sha256:DIGEST.
-            type: bool
-          archive:
-            description: >-
-              OCI archive of that image on the controller. It is pushed to registries that lack the image. Leave it
-              empty if they get it from elsewhere.
-            type: str
-            default: ''
-          kind:
-            description: >-
-              C(web) answers requests, C(worker) does not, C(task) runs a new container for each event, and C(tcp)
-              takes connections at a port of the edge. The default is C(web) if it has C(routes).
-            type: str
-            choices:
-              - web
-              - worker
-              - task
-              - tcp
-          publish:
-            description: Port at the edge for the kind C(tcp), and who may connect to it (docs/how-to/tcp.md).
-            type: raw
-          task:
-            description: What starts a task, and the limits of its runs (docs/how-to/tasks.md).
-            type: raw
-            default: {}
-          hosts:
-            description: Inventory group whose hosts run it. With C(volumes), the default is the group C(volumes).
-            type: str
-            default: app
-          replicas:
-            description: Number of containers on each host. Ignored if C(scaling) is set.
-            type: int
-            default: 1
-          port:
-            description: Port of plain HTTP in the container. A worker needs one only for C(health) and C(metrics).
-            type: int
-            default: 0
-          health:
-            description: >-
-              Path that answers 200 while a replica can take requests. Without one, a web service is ready when its port
-              is open, and a worker when it has run for five seconds.
-            type: str
-            default: ''
-          metrics:
-            description: Path of a replica's metrics for Prometheus. Empty, if it has none.
-            type: str
-            default: ''
-          hang_seconds:
-            description: >-
-              A replica is restarted when `health` has not answered for this many seconds. Never, if this is 0 or
-              not set.
-            type: int
-          drain_seconds:
-            description: How long a replica can take to finish its work before it is killed, in seconds.
-            type: int
-            default: 10
-          memory_mb:
-            description: Memory limit of a replica, in MiB.
-            type: int
-            default: 256
-          cpus:
-            description: CPU limit of a replica, in cores.
-            type: float
-            default: 1.0
-          settings:
-            description: >-
-              Environment variables, without secrets. {gateway} becomes the address of the host proxy in the service's
-              network.
-            type: dict
-            default: {}
-          secrets:
-            description: Names of variables with secrets. Each becomes the file C(/run/secrets/NAME) in the container.
-            type: list
-            elements: str
-            default: []
-          egress:
-            description: >-
-              Targets that its containers can connect to, by their names in C(topology_endpoints). Everything else is
-              blocked.
-            type: list
-            elements: str
-            default: []
-          needs:
-            description: What the platform creates for the service, with its credentials (docs/reference/needs.md).
-            type: dict
-          command:
-            description: Command instead of the image's own.
-            type: list
-            elements: str
-            default: []
-          entrypoint:
-            description: Entry point instead of the image's own. The image's command is then not used either.
-            type: list
-            elements: str
-            default: []
-          writable:
-            description: Folders in which a container can write, next to /tmp. Each holds 64 MB, until it stops.
-            type: list
-            elements: str
-            default: []
-          volumes:
-            description: Folders whose files stay, each as C(NAME:FOLDER) (docs/how-to/volumes.md).
-            type: list
-            elements: str
-            default: []
-          aliases:
-            description: Host names under which containers reach the needs postgres and valkey, on their usual ports.
-            type: dict
-            default: {}
-          schedules:
-            description: Commands that one of its hosts runs at certain times (docs/how-to/commands-and-schedules.md).
-            type: list
-            elements: dict
-            default: []
-            options:
-              name:
-                description: Name of the schedule in logs and alerts.
-                type: str
-                required: true
-              cron:
-                description: Minute, hour, day, month and weekday, as in a crontab.
-                type: str
-                required: true
-              command:
-                description: Command to run in a new container of the service.
-                type: list
-                elements: str
-                required: true
-              timezone:
-                description: Time zone of C(cron).
-                type: str
-                default: UTC
-              timeout_seconds:
-                description: Time after which an attempt is stopped and has failed.
-                type: int
-                default: 3600
-              retries:
-                description: Further attempts after a failure, at most 10.
-                type: int
-                default: 0
-          pre_deploy:
-            description: Command that runs once before each deploy, for example a migration.
-            type: list
-            elements: str
-            default: []
-          pre_deploy_secrets:
-            description: Secrets that only this command and C(freehold run) get, in addition to those of the service.
-            type: list
-            elements: str
-            default: []
-          routes:
-            description: Requests that the edge sends to the service.
-            type: list
-            elements: dict
-            default: []
-            options:
-              host:
-                description: Host name that users open. Empty for any.
-                type: str
-                default: ''
-              path:
-                description: Prefix of the path.
-                type: str
-                default: /
-              exact:
-                description: Whether only the path itself matches, and nothing below it.
-                type: bool
-                default: false
-              method:
-                description: HTTP method. Empty for any.
-                type: str
-                default: ''
-              end:
-                description: End of the path, such as C(/events). Empty for any.
-                type: str
-                default: ''
-              timeout_ms:
-                description: >-
-                  Timeout of one attempt, in milliseconds. 0 is for streams, which must send something every minute.
-                type: int
-                default: 2000
-              retries:
-                description: >-
-                  How often HAProxy may retry a request, each time on another host. Use more than one retry only for
-                  requests that are cheap to repeat. If all hosts are slow, a request gets one attempt with the time of
-                  all instead.
-                type: int
-                default: 1
-              cache:
-                description: >-
-                  Whether the edge caches public responses: C(off), C(anonymous) for requests without cookies and
-                  tokens, or C(everybody) for all, without these headers (docs/how-to/cache.md).
-                type: raw
-              retry_posts:
-                description: Whether HAProxy may retry a POST that has an C(Idempotency-Key).
-                type: bool
-                default: false
-          limits:
-            description: Limits for its requests, errors, failed logins and connections (docs/how-to/limits.md).
-            type: raw
-          waf:
-            description: >-
-              Web application firewall for its routes: C(off), C(report) or C(block), or a mapping with C(mode),
-              C(openapi) and C(ignore) (docs/how-to/waf.md).
-            type: raw
-          scaling:
-            description: >-
-              Policy for the number of replicas over all hosts, which then follows the load. It is calculated as by the
-              HorizontalPodAutoscaler of Kubernetes. Without a policy, each host runs C(replicas).
-            type: dict
-            options:
-              min:
-                description: Minimum number of replicas. One on each host survives the loss of a host.
-                type: int
-                required: true
-              max:
-                description: Maximum number of replicas.
-                type: int
-                required: true
-              metrics:
-                description: >-
-                  Metrics that the number follows. If there are several, the one that needs the most replicas decides.
-                type: list
-                elements: dict
-                required: true
-                options:
-                  name:
-                    description: >-
-                      C(cpu), the mean share of C(cpus) that a replica uses; C(in_flight), the mean number of requests
-                      that a replica works on; C(rate), the mean requests a second of a replica; or a name of your own
-                      with a C(query).
-                    type: str
-                    required: true
-                  target:
-                    description: >-
-                      Value to keep. The number of replicas becomes the current number times value / target, rounded up.
-                    type: float
-                    required: true
-                  query:
-                    description: >-
-                      PromQL query that returns one value without labels. Prometheus then scrapes the metrics of the
-                      service every two seconds.
-                    type: str
-                    default: ''
-              up:
-                description: How fast replicas are added.
-                type: dict
-                options: &behaviour
-                  window_seconds:
-                    description: >-
-                      How long more (C(up)) or fewer (C(down)) replicas must be needed without a break, in seconds. By
-                      default 0 for C(up) and 300 for C(down).
-                    type: int
-                  step:
-                    description: >-
-                      Maximum number of replicas that start or stop at once. By default 4 for C(up) and 1 for C(down).
-                    type: int
-                  pause_seconds:
-                    description: Time until the next change, in seconds. By default 15 for C(up) and 60 for C(down).
-                    type: int
-              down:
-                description: How fast replicas are removed.
-                type: dict
-                options: *behaviour

@@ -15,5 +15,6 @@
     topology_log_search_hosts: "{{ topology_log_search_hosts }}"
     topology_storage_hosts: "{{ topology_storage_hosts }}"
     topology_backup_hosts: "{{ topology_backup_hosts }}"
+    topology_entries: "{{ topology_entries }}"
     topology_services: "{{ query('freehold.platform.recorded_numbers', topology_services, topology_state_dir) }}"
     topology_needs: "{{ topology_needs }}"

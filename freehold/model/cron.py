@@ -65,11 +65,3 @@ def calendar_events(cron: str) -> list[str]:
     is_either = not fields[2].startswith("*") and not fields[4].startswith("*")
     dates = [f"*-{month}-{day}", f"{names} *-{month}-*"] if is_either else [f"{names} *-{month}-{day}"]
     return [f"{date} {hour}:{minute}:00" for date in dates]
-
-
-class FilterModule:
-    """The filters of this file."""
-
-    def filters(self) -> dict[str, object]:
-        """Return them by name."""
-        return {"calendar_events": calendar_events}

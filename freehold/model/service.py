@@ -1,0 +1,266 @@
+"""An entry of `services`. The fields of Service are its keys, from which docs/reference/services.md is generated."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from typing import Annotated, Self
+
+from msgspec.structs import replace
+
+from freehold.model import forms, tasks
+from freehold.model.credentials import placeholder_problems
+from freehold.model.forms import Form, visible
+from freehold.model.need import Need
+from freehold.model.needs import needs_schema, read_needs, with_egress
+from freehold.model.needs.rabbitmq import Rabbitmq
+from freehold.model.routes import Route
+from freehold.model.scaling import Scaling
+from freehold.model.schedules import MAX_SCHEDULES, Schedule
+from freehold.model.section import Place, Problem, Reader, Section, plain
+from freehold.model.tasks import Task
+from freehold.model.volumes import GROUP, VOLUMES, WRITABLE, taken_twice
+
+MIN_HANG_SECONDS = 20
+# Podman reads NAME=value from each line of a file, and skips comments.
+SETTING = r"[^\s\0=#][^\s\0=]*"
+# Printable ASCII without what ends a word in HAProxy's configuration: space, quotes, backslash and #.
+_PROXY_WORD = r"[!$%&(-\[\]-~]*"
+_HOST_NAMES = forms.list_of(forms.text(r"(?!localhost$)[A-Za-z0-9][A-Za-z0-9_.-]{0,62}", ""), "")
+
+
+def _hang_seconds(value: object) -> int:
+    return 0 if value in (0, "0") else int(forms.number(MIN_HANG_SECONDS).read(value))
+
+
+Kind = Annotated[str, forms.choice("web", "worker", "task", "tcp")]
+Group = Annotated[str, forms.text(r"[\w.-]+", "a group of the inventory").but(is_kept=True)]
+HealthPath = Annotated[str, forms.optional_text(f"/{_PROXY_WORD}", "a path such as /readyz")]
+# In the host proxy's `set-path`, % starts an expression.
+MetricsPath = Annotated[str, forms.optional_text(f"(?!.*%)/{_PROXY_WORD}", "a path such as /metrics, without %")]
+HangSeconds = Annotated[int, Form(_hang_seconds, f"at least {MIN_HANG_SECONDS}, or 0 for never")]
+Command = tuple[Annotated[object, forms.WORD], ...]
+Variables = tuple[Annotated[str, forms.text(r"\w[\w.-]*", "a list of names of variables")], ...]
+Targets = tuple[Annotated[str, forms.text(r"[\w.-]+", "a list of names from topology_endpoints")], ...]
+Settings = Annotated[
+    Mapping[str, str],
+    forms.mapping_of(Form(str, ""), "a mapping such as {LOG_LEVEL: info}").but(
+        is_shown=False, schema={"additionalProperties": True}
+    ),
+]
+Aliases = Annotated[
+    Mapping[str, tuple[str, ...]],
+    forms.mapping_of(_HOST_NAMES, "host names, such as {postgres: [db]}").but(verb="list"),
+]
+
+
+class Service(Section, frozen=True):
+    """A container image that the platform runs on every host of a group."""
+
+    example = "{name: shop, image: registry.example.com/shop:1}"
+
+    name: Annotated[str, forms.NAME.but(is_kept=True)]
+    """At most 40 lower-case letters, digits and hyphens; starts with a letter."""
+    image: str
+    """The [image](#images)."""
+    archive: Annotated[str, forms.TEXT.or_empty()] = ""
+    """OCI archive of `image` on the controller."""
+    deploy_on_change: bool = True
+    """Whether `freehold converge` deploys `image` after you change it. Otherwise it is only the first image. For a
+    digest without a tag, the default is `false`."""
+    kind: Kind = "worker"
+    """`web` answers requests, `worker` does not, `task` [runs a new container for each event](../how-to/tasks.md),
+    `tcp` [takes connections](../how-to/tcp.md). With `routes`, the default is `web`."""
+    number: int | None = None
+    """1 to 200, by default an unused one from 101 upwards. It gives the service its network and its user IDs.
+    `service-numbers.json` in the state folder records it, also for [other operators](../how-to/second-operator.md).
+    If you choose it yourself, take none that another service has had. Changing it interrupts the service on all hosts.
+    So does removing it before `freehold converge` has recorded it."""
+
+    # What runs
+    command: Command = ()
+    """The command, as a list, instead of that of the image."""
+    entrypoint: Command = ()
+    """The entry point, as a list, instead of that of the image. The image's command is then not used either."""
+    pre_deploy: Command = ()
+    """A command that runs once before each deploy, for example a migration. The previous image still serves meanwhile.
+    `freehold converge` [can run it too](needs.md#postgres)."""
+    schedules: tuple[Schedule, ...] = ()
+    """[Commands that run at certain times](../how-to/commands-and-schedules.md#run-a-command-on-a-schedule)."""
+    task: Task | None = None
+    """For `kind: task`, [what starts it, and its limits](../how-to/tasks.md#add-the-entry)."""
+
+    # Where, and how often
+    hosts: Group = "app"
+    """The inventory group whose hosts run the service. With `volumes`, the default is the group `volumes`."""
+    replicas: int = 1
+    """Replicas on each host, at most 9. Ignored if `scaling` is set."""
+    scaling: Scaling | None = None
+    """Lets the number of replicas [follow the load](#scaling)."""
+    memory_mb: int = 256
+    """Memory limit of a replica in MiB. All replicas on a host must fit into [the memory of the host](memory.md)."""
+    cpus: float = 1.0
+    """CPU limit of a replica, in cores."""
+
+    # How requests reach it
+    port: int = 0
+    """The port of plain HTTP in the container. It is required, except for a task, and for a worker without `health`
+    and `metrics`. Changing it interrupts a web service until `freehold converge` has replaced a replica."""
+    routes: tuple[Route, ...] = ()
+    """[The requests that the edge sends to the service](edge.md#routes)."""
+    # The edge's filters read these three.
+    publish: object = None
+    """For `kind: tcp`, [its port at the edge](../how-to/tcp.md#publish-a-service)."""
+    waf: object = None
+    """[A web application firewall](../how-to/waf.md) for its routes."""
+    limits: object = None
+    """[Limits for each client or token](../how-to/limits.md)."""
+
+    # How it is watched and stopped
+    health: HealthPath = ""
+    """A path that answers 200 while a replica can take requests. It is checked every second, with the service's name
+    as `Host`, and may take 5 s. After two failed checks, the replica gets no requests: one that hangs, after 11 s.
+    Without it, a web service is ready when its port is open, so a replica that hangs stays in use. A worker is then
+    ready when it has run for 5 s."""
+    metrics: MetricsPath = ""
+    """Path for Prometheus, on the same port."""
+    hang_seconds: HangSeconds = 0
+    """A replica is killed and started again when `health` has not answered for this long. At least 20, or 0 for never.
+    Any status counts as an answer. A new replica gets `service_ready_seconds` (60) more, and one that waits for a
+    deploy is left alone. If your program cannot answer while it works, allow more than its longest job."""
+    drain_seconds: int = 10
+    """How long a replica may take to finish its work before it is killed."""
+
+    # What it gets
+    settings: Settings = {}
+    """Environment variables, one line each. A value arrives as you write it, also `true` or `0644`; in an encrypted
+    file, put it in quotes. `{gateway}` becomes the address of the host proxy. Not for secrets."""
+    secrets: Variables = ()
+    """Names of variables. Each becomes the file `/run/secrets/NAME`. [`freehold secrets`](../how-to/service-secrets.md)
+    needs no such key."""
+    pre_deploy_secrets: Variables = ()
+    """Secrets that only `pre_deploy` and `freehold run` get."""
+    needs: Annotated[Mapping[str, Need], Reader(read_needs, needs_schema)] = {}
+    """[A database, a Valkey, queues, a bucket, a login, a key or mail](needs.md)."""
+    aliases: Aliases = {}
+    """[Other host names](needs.md#other-names) for its database and its Valkey."""
+    egress: Targets = ()
+    """[What the containers may connect to](#egress), next to their `needs`."""
+    writable: Annotated[tuple[str, ...], WRITABLE] = ()
+    """Folders in which a container can write, such as `[/var/cache/nginx]`. Each starts with the image's content, holds
+    64 MB, counts towards `memory_mb`, and **is lost when the container stops**."""
+    volumes: Annotated[tuple[str, ...], VOLUMES] = ()
+    """[Folders whose files stay](../how-to/volumes.md), such as `["uploads:/srv/uploads"]`. The service then runs on
+    one host, **without failover**."""
+
+    @property
+    def gets_requests(self) -> bool:
+        """Whether the host proxy sends requests or connections to its replicas."""
+        return bool(self.routes) if self.kind == "task" else self.kind != "worker"
+
+    @property
+    def running_task(self) -> Task | None:
+        """`task`, unless the service is of another kind."""
+        return self.task if self.kind == "task" else None
+
+    def complete(self) -> Self:
+        """Return the service with the defaults that depend on other keys, and with all that its keys imply."""
+        # Inventories of the first release name their first image by its digest, and expect no deploy of a change.
+        is_digest = re.fullmatch(r"[^:]*@sha256:\w*|", self.image)
+        service = self.with_defaults(
+            kind="web" if self.routes else self.kind,
+            hosts=GROUP if self.volumes else self.hosts,
+            deploy_on_change=not is_digest,
+        )
+        if service.kind == "task":
+            service = service._with_runner(self.task or Task())
+        return replace(service, egress=tuple(with_egress(service.egress, service.needs)))
+
+    def _with_runner(self, task: Task) -> Self:
+        needs = dict(self.needs)
+        if task.has_valid_queue and isinstance(broker := needs.get("rabbitmq", Rabbitmq(name=self.name)), Rabbitmq):
+            queues = broker.queues if task.queue in broker.queues else (*broker.queues, task.queue)
+            needs["rabbitmq"] = replace(broker, queues=queues, given=tuple(dict.fromkeys((*broker.given, "queues"))))
+        return replace(
+            self,
+            **tasks.RUNNER,
+            task=task,
+            needs=needs,
+            replicas=1 if self.routes or task.queue else 0,
+            drain_seconds=task.longest_seconds,
+            routes=tuple(one.with_defaults(timeout_ms=task.longest_seconds * 1000) for one in self.routes),
+            schedules=self.schedules + task.schedules(self.command),
+        )
+
+    def check(self, place: Place) -> Iterator[Problem]:
+        """Yield each mistake that involves several keys, under the key to change."""
+        for key, check in _CHECKS.items():
+            yield from (Problem(key, message) for message in check(self, place.at(key)))
+
+
+def _command_problems(service: Service, place: Place) -> Iterator[str]:
+    """Yield a message for a lone semicolon. systemd would run the words after it as root on the host."""
+    is_in_unit = place.key != "command" or not service.task
+    if is_in_unit and any(word == ";" or "\0" in str(word) for word in getattr(service, place.key)):
+        yield f"{place} must be a list of words without a lone `;`, which needs a shell: [sh, -c, 'a; b']"
+
+
+def _setting_problems(service: Service, place: Place) -> Iterator[str]:
+    for name, value in service.settings.items():
+        if not re.fullmatch(SETTING, name):
+            yield f"{place} must have names such as LOG_LEVEL (it has {visible(name)})"
+        elif re.search(r"[\r\n\0]", value):
+            yield f"each of {place} must be a single line ({visible(name)} has more)"
+
+
+def _hang_problems(service: Service, place: Place) -> Iterator[str]:
+    if service.hang_seconds and not service.health:
+        yield f"{place} needs `health`, the path that is checked"
+
+
+def _alias_problems(service: Service, place: Place) -> Iterator[str]:
+    for kind in service.aliases:
+        if kind not in service.needs or not service.needs[kind].alias_port:
+            yield f"{place} must be for postgres or valkey of its `needs`, without `from` and `cluster` (it has {kind})"
+
+
+def _placeholder_problems(service: Service, place: Place) -> Iterator[str]:
+    yield from placeholder_problems(place.owner, service.settings, service.needs)
+
+
+def _task_problems(service: Service, place: Place) -> Iterator[str]:
+    if task := service.running_task:
+        for key in (key for key in tasks.WITHOUT_EFFECT if key in service.given):
+            yield f"`{key}` of {place.owner} has no effect with `kind: task`: remove it"
+        yield from task.conflicts(place, has_routes=bool(service.routes))
+    elif service.task:
+        yield f"{place} needs `kind: task`"
+
+
+def _schedule_problems(service: Service, place: Place) -> Iterator[str]:
+    if len(service.schedules) > MAX_SCHEDULES:
+        yield f"{place} must be a list of at most {MAX_SCHEDULES}"
+    for index, schedule in enumerate(service.schedules):
+        if not re.fullmatch(forms.NAME_PATTERN, schedule.name):
+            yield f"each of {place} needs a `name` like daily-report (it is {plain(schedule, only_given=True)})"
+        elif schedule.name in (one.name for one in service.schedules[:index]):
+            yield f"{place.owner} has two schedules with the name {schedule.name}"
+        own = Schedule.locate({"name": schedule.name}, place)
+        yield from schedule.problems(own, has_default_command=bool(service.task))
+
+
+def _volume_problems(service: Service, place: Place) -> Iterator[str]:
+    for folder in taken_twice(service.volumes, service.writable):
+        yield f"{place} has {folder}, which is already a volume, `writable` or /tmp: remove one"
+
+
+_CHECKS = {
+    **dict.fromkeys(("command", "entrypoint", "pre_deploy"), _command_problems),
+    "settings": _setting_problems,
+    "hang_seconds": _hang_problems,
+    "aliases": _alias_problems,
+    "placeholders": _placeholder_problems,
+    "task": _task_problems,
+    "schedules": _schedule_problems,
+    "volumes": _volume_problems,
+}

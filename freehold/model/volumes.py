@@ -1,0 +1,70 @@
+"""The keys `volumes` and `writable` of a service: folders in which its containers write (docs/how-to/volumes.md)."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+from freehold.model import forms
+
+# The default of `hosts` for a service with volumes.
+GROUP = "volumes"
+# Every container can write here.
+TEMPORARY = "/tmp"  # noqa: S108  (in the container)
+_NAME = "[a-z]([a-z0-9-]{0,38}[a-z0-9])?"
+_FOLDER = r"(?!/(proc|sys|dev|run/secrets)(/|:|$))(/(?!\.+(/|:|$))[A-Za-z0-9_.+@-]+)+/?"
+_MOUNT = rf"\s*(?P<name>{_NAME}):(?P<folder>{_FOLDER})(:(?P<mode>ro|rw))?\s*"
+_OUTSIDE = "outside of /proc, /sys, /dev and /run/secrets"
+
+WRITABLE = forms.list_of(forms.text(_FOLDER, ""), f"folders such as [/var/cache], {_OUTSIDE}").but(verb="list")
+VOLUMES = forms.list_of(
+    forms.text(_MOUNT, ""),
+    "a list such as ['uploads:/srv/uploads', 'fonts:/fonts:ro']. A name has at most 40 lowercase letters, digits and "
+    f"hyphens. A folder is {_OUTSIDE}",
+).or_empty(())
+
+
+class Mount(NamedTuple):
+    """A volume, the folder where a container has it, and `ro` or `rw`."""
+
+    name: str
+    folder: str
+    mode: str
+
+
+def mounts(volumes: Iterable[str]) -> list[Mount]:
+    """Return the parts of each item of `volumes`."""
+    found = (re.fullmatch(_MOUNT, one) for one in volumes)
+    return [Mount(one["name"], one["folder"].rstrip("/"), one["mode"] or "rw") for one in found if one]
+
+
+def taken_twice(volumes: Iterable[str], writable: Iterable[str]) -> list[str]:
+    """Return the folders of volumes that are also another volume, writable or /tmp."""
+    own = [one.folder for one in mounts(volumes)]
+    folders = [TEMPORARY, *(one.rstrip("/") for one in writable), *own]
+    return sorted({one for one in own if folders.count(one) > 1})
+
+
+def users(volumes: Mapping[str, Iterable[str]]) -> dict[str, list[str]]:
+    """Return the services that use each volume, from the `volumes` of each service."""
+    found: dict[str, list[str]] = {}
+    for service, given in volumes.items():
+        for name in dict.fromkeys(one.name for one in mounts(given)):
+            found.setdefault(name, []).append(service)
+    return found
+
+
+def host_problems(volume: str, group_of: Mapping[str, str], groups: Mapping[str, Sequence[str]]) -> Iterator[str]:
+    """Yield a message unless a volume is on exactly one app host that stays. `group_of` has `hosts` of its services."""
+    staying = sorted(set(groups.get("app", [])) - set(groups.get("fleet_added", [])))
+    for group in dict.fromkeys(group_of.values()):
+        if len(hosts := groups.get(group, [])) != 1 or hosts[0] not in staying:
+            example = f"{GROUP if group == 'app' else group}: {{hosts: {{{staying[-1] if staying else 'HOST'}: {{}}}}}}"
+            yield (
+                f"the volume {volume} is on one host, so `hosts` of {', '.join(group_of)} must be a group with one "
+                f"app host that scaling has not added ({group} has {', '.join(hosts) or 'none'}): add `{example}` "
+                "to the groups in hosts.yml"
+            )
+    if len({tuple(groups.get(group, [])) for group in group_of.values()}) > 1:
+        yield f"{' and '.join(group_of)} share the volume {volume}, so they must have the same `hosts`"
