@@ -37,8 +37,9 @@ def _orders(inventory: str, host: str, words: tuple[str, ...]) -> int:
     Put options of that command behind `--`. The exit status is the command's.
     """
     from freehold.operations.services import remote
+    from freehold.sample import shop
 
-    return remote.orders(inventory, host, words or ("check",))
+    return remote.in_container(inventory, host, shop.WORKER, shop.PROGRAM, words or ("check",))
 
 
 @COMMANDS.command("token", params=[INVENTORY])

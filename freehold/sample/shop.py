@@ -2,8 +2,8 @@
 
 ORDER_SERVICES = ("orders-api", "orders-worker")
 SERVICES = (*ORDER_SERVICES, "orders-receipts")
-# The container that runs the command `orders`.
-WORKER = "orders-worker-1"
+# The container and the program that `freehold orders` runs.
+WORKER, PROGRAM = "orders-worker-1", "orders"
 IMAGE = "orders"
 # Where a test order goes, and its content.
 ORDER_PATH, ORDER = "/v1/orders", '{"lines": [{"sku": "SMOKE-1", "quantity": 1}]}'

@@ -11,7 +11,6 @@ from typing import NoReturn
 from freehold.controller import playbooks, ssh
 from freehold.controller.progress import notes
 from freehold.errors import NoAnswerError, UserError, WrongValueError
-from freehold.sample.shop import WORKER
 
 JOBS = "/usr/local/lib/freehold/replicas/jobs.py"
 ANY_SHELL = ("sh", "-c", "command -v bash >/dev/null && exec bash || exec sh")
@@ -84,15 +83,15 @@ def run(inventory: str, service: str, words: tuple[str, ...], schedule: str) -> 
     raise UserError(f"The hosts do not have {service} yet, or are drained. Run `freehold converge` first.")
 
 
-def orders(inventory: str, host: str, words: tuple[str, ...]) -> int:
-    """Run a command of the order service on the first host that answers, and return its exit status.
+def in_container(inventory: str, host: str, container: str, program: str, words: tuple[str, ...]) -> int:
+    """Run a program in a container on the first host that answers, and return its exit status.
 
     Raises NoAnswerError where no host answers.
     """
-    command = shlex.join(_command(words))
+    command = shlex.join([container, program, *_command(words)])
     commands = _log_ins(inventory, host) if host else playbooks.log_ins(inventory, "app")
     for name, login in commands.items():
-        status = ssh.attach(login, f"sudo podman exec --interactive {WORKER} orders {command}")
+        status = ssh.attach(login, f"sudo podman exec --interactive {command}")
         if status != ssh.NOT_REACHED:
             return status
         notes.print(f"{name} does not answer over SSH.", markup=False)
