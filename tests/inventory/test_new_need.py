@@ -51,7 +51,7 @@ TRIALS: dict[str, dict[str, Any]] = {
         "file": TRACING,
         "options": {"percent": 5},
         "wrong": {"percent": "all"},
-        "refusal": "`needs.tracing.percent` of trial must be a number, 0 or more (it is all)",
+        "refusal": "`needs.tracing.percent` of trial must be a whole number (it is all)",
         "rows": ["| `tracing` | A place for traces. | `TRACING_URL` |"],
         "variable": "TRACING_URL=http://10.89.50.1:15418/trial?5",
         "secret": "TRACING_URL",
@@ -108,6 +108,9 @@ def test_it_is_documented(kind: str, project: Path) -> None:
     assert status == 0, printed
     pages = [(project / "docs/reference" / name).read_text(encoding="utf-8") for name in ("needs.md", "external.md")]
     assert set(TRIALS[kind]["rows"]) <= {line for page in pages for line in page.splitlines()}
+    schema = json.loads((project / "docs/reference/services.schema.json").read_bytes())
+    needs = schema["definitions"]["service"]["properties"]["needs"]["anyOf"][0]["properties"]
+    assert set(TRIALS[kind]["options"]) < set(needs[kind]["anyOf"][0]["properties"])
 
 
 def test_it_gets_its_variables_and_its_firewall_rule(kind: str, project: Path, inventory: Inventory) -> None:
