@@ -10,9 +10,8 @@ import yaml
 
 from freehold import paths
 
-# The first name hides the file from Ansible.
+# The first name hides the file from Ansible. It does not repeat the defaults of its role.
 FILES = ("meta/variables.yml", "meta/argument_specs.yml")
-# Its specs do not repeat its defaults.
 SAMPLE = "sample_shop"
 
 
@@ -45,8 +44,8 @@ def read(path: Path) -> Role:
     main = next(iter(entries.values()))
     file, options = path / "defaults/main.yml", main.get("options") or {}
     defaults = _load(file) if file.exists() else {}
-    if path.name == SAMPLE:
-        options = {name: {**option, "default": defaults[name]} for name, option in options.items()}
+    if specs == FILES[0]:
+        options |= {name: options[name] | {"default": defaults[name]} for name in options.keys() & defaults}
     return Role(
         name=path.name,
         path=path,

@@ -50,6 +50,8 @@ base:
   - vars: {base_ntp_servers: ntp.example.com}
     says: [base_ntp_servers must be a list, "[ntp.example.com]"]
 topology:
+  - vars: {topology_dns_seconds: null}
+    says: [topology_dns_seconds, unable to convert to int]
   - vars: {topology_controller_networks: 203.0.113.10/32}
     says: [topology_controller_networks must be a list, "[203.0.113.10/32]"]
   - vars: {topology_access: [{from: [any], to: edge, ports: 8080, why: test}]}

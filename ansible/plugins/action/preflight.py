@@ -228,9 +228,12 @@ def _read_role(loader: DataLoader, name: str, collections: tuple[str, ...]) -> _
     # The entry point of the whole role comes first. The name variables.yml hides the file from Ansible.
     specs = read("meta/variables.yml") or read("meta/argument_specs.yml")
     entry_points: dict[str, dict[str, Any]] = specs.get("argument_specs", {})
+    options, defaults = next(iter(entry_points.values()), {}).get("options", {}), read("defaults/main.yml")
+    if name == "topology":  # Ansible refuses null only for an option that has a default
+        options = options | {key: options[key] | {"default": defaults[key]} for key in options.keys() & defaults}
     return _Role(
         name=name,
-        defaults=_merged([*(role.defaults for role in needed), read("defaults/main.yml")]),
+        defaults=_merged([*(role.defaults for role in needed), defaults]),
         vars=_merged([*(role.vars for role in needed), read("vars/main.yml")]),
-        options=next(iter(entry_points.values()), {}).get("options", {}),
+        options=options,
     )

@@ -1,6 +1,7 @@
 ---
 # Only the preflight reads this file. All roles depend on this one, so Ansible would load and copy a file named
 # argument_specs.yml once for each of them, which takes a third of the time that it needs to load site.yml.
+# The defaults are only in defaults/main.yml.
 argument_specs:
   shared:
     short_description: Addresses, endpoints and the access matrix that roles share
@@ -8,158 +9,111 @@ argument_specs:
       topology_addresses:
         description: Address at which the other hosts reach each host, from the inventory.
         type: dict
-        default: >-
-          {{ dict(groups['all'] | zip(groups['all'] | map('extract', hostvars, 'address'))) }}
       topology_zones:
         description: Zone of each host, from the inventory.
         type: dict
-        default: >-
-          {{ dict(groups['all'] | zip(groups['all'] | map('extract', hostvars, 'zone'))) }}
       topology_ssh_ports:
         description: SSH port of each host, from C(ansible_port).
         type: dict
-        default: >-
-          {{ dict(groups['all']
-             | zip(groups['all'] | map('extract', hostvars, 'ansible_port') | map('default', 22) | map('int'))) }}
       topology_domain:
         description: Domain of the internal host names.
         type: str
-        default: freehold.internal
       topology_prometheus_name:
         description: Name in the certificates of all Prometheus servers. Exporters accept no other.
         type: str
-        default: prometheus.{{ topology_domain }}
       topology_grafana_name:
         description: Name in the certificates of all Grafana servers. Only Prometheus accepts it.
         type: str
-        default: grafana.{{ topology_domain }}
       topology_autoscaler_name:
         description: Name in the certificates of all autoscalers. Prometheus accepts it, exporters do not.
         type: str
-        default: autoscaler.{{ topology_domain }}
       topology_exporter_web_file:
         description: File with the TLS configuration of all exporters. The role node_exporter writes it on every host.
         type: str
-        default: /etc/prometheus/exporter-web.yml
       topology_vip:
         description: >-
           Virtual IP (VIP) of the edge hosts, a free address of the edge network, or a floating address of the provider
           (C(keepalived_claim)). Leave it empty if users reach the edge hosts by DNS, and set C(topology_url).
         type: str
-        default: ''
       topology_dns_zone:
         description: >-
           Domain for which the edge hosts are the name servers. They answer with the healthy ones among them
           (docs/how-to/dns.md).
         type: str
-        default: ''
       topology_dns_seconds:
         description: How long clients may remember these answers (TTL), in seconds.
         type: int
-        default: 10
       topology_bgp_address:
         description: Address of the site that all edge hosts announce to routers with BGP (docs/how-to/bgp.md).
         type: str
-        default: ''
       topology_elastic_ip:
         description: >-
           On AWS, the name of the Elastic IP that users connect to. It points to the edge host that has C(topology_vip).
         type: str
-        default: freehold-{{ inventory_dir | basename }}-edge
       topology_url:
         description: Address that users open, such as C(https://shop.example.com).
         type: str
-        default: https://{{ topology_vip }}
       topology_issuer:
         description: Issuer of the access tokens that services accept. Its path is that of Keycloak's realm.
         type: str
-        default: '{{ topology_url }}/auth/realms/freehold'
       topology_operators_url:
         description: >-
           Address of Grafana and the log search, such as C(https://ops.example.com). If its host name is not that of
           C(topology_url), no service gets requests for it.
         type: str
-        default: '{{ topology_url }}'
       topology_state_dir:
         description: Folder on the controller with the CA and the secrets of this environment. Back it up.
         type: str
-        default: ''
       topology_pki_dir:
         description: Folder on every host for its keys and the certificates of the internal CA.
         type: str
-        default: /etc/freehold/pki
       topology_ca_file:
         description: File on every host with the certificate of the internal CA.
         type: str
-        default: '{{ topology_pki_dir }}/ca.crt'
       topology_certificate_days:
         description: How long a certificate is valid, in days.
         type: float
-        default: 90
       topology_certificate_renew_days:
         description: A host changes to its next certificate this many days before the present one expires.
         type: float
-        default: 30
       topology_certificate_ahead_days:
         description: >-
           For how many days a host gets certificates in advance, at most 200 for each service. After that, it needs
           C(freehold converge). With 0, only C(freehold converge) renews certificates.
         type: float
-        default: 3650
       topology_tiers:
         description: Tiers of hosts. Each is a group of the inventory.
         type: list
         elements: str
-        default:
-          - edge
-          - app
-          - data
-          - ops
-          - replica
-          - shard
-          - broker
       topology_tier_networks:
         description: >-
           Networks of each tier. The firewalls allow these, so that a new host inside them needs no change on the
           others.
         type: dict
-        default: >-
-          {{ topology_own_addresses
-             | combine({'edge': topology_own_addresses.edge | reject('eq', topology_vip ~ '/32')}) }}
       topology_own_addresses:
         description: >-
           The addresses of each tier's hosts, and the virtual IP for the edge. C(freehold init) makes this the value of
           C(topology_tier_networks), so that no other machine reaches internal ports. Do not set it yourself.
         type: dict
-        default: >-
-          {{ dict(topology_tiers
-             | zip(topology_tiers | map('extract', {'replica': [], 'shard': [], 'broker': []}
-                   | combine(groups, {'app': (groups['app'] + groups['standby'] | default([])) | unique}))
-             | map('map', 'extract', topology_addresses) | map('map', 'regex_replace', '$', '/32')))
-             | combine({'edge': [topology_vip ~ '/32'] if topology_vip else []}, list_merge='append') }}
       topology_controller_networks:
         description: Networks from which Ansible connects. They have access to SSH, and can push images.
         type: list
         elements: str
-        default: []
       topology_trusted_proxies:
         description: >-
           Networks of load balancers or a CDN in front of the edge. Only from them, the header C(X-Forwarded-For) gives
           the client's address.
         type: list
         elements: str
-        default: []
       topology_operators:
         description: >-
           People with accounts of their own on the hosts, the dashboards and the log search. Each has C(name), C(role),
           and C(email) or C(ssh_keys) (docs/how-to/access.md).
         type: raw
-        default: []
       topology_people:
         description: The entries of C(topology_operators) with all keys, for roles to read.
         type: list
         elements: dict
-        default: "{{ topology_operators | freehold.platform.operators }}"
       topology_jump_hosts:
         description: >-
           Hosts of the inventory through which Ansible reaches this host. The default finds those in the host's SSH
@@ -167,52 +121,37 @@ argument_specs:
           accepts SSH connections from them.
         type: list
         elements: str
-        default: >-
-          {{ [ansible_ssh_args | default(''), ansible_ssh_common_args | default(''),
-              ansible_ssh_extra_args | default('')] | freehold.platform.jump_hosts(topology_addresses, hostvars) }}
       topology_ports:
         description: >-
           All ports of the platform, by name. The firewall follows them (docs/reference/network.md shows how to change
           one).
         type: dict
-        default: "{{ {} | freehold.platform.with_ports }}"
       topology_components:
         description: The groups, units and lists of ports of the platform's components, for roles to read.
         type: dict
-        default: "{{ topology_ports | freehold.platform.components(topology_logs_group) }}"
       topology_host_proxy_metrics:
         description: >-
           Port on which the host proxy of each host serves its own metrics and those of programs behind it. On edge
           hosts, the load balancer has the first port.
         type: dict
-        default: >-
-          {{ dict(groups['all'] | product([topology_ports.haproxy_metrics]))
-             | combine(dict(groups['edge'] | default([])
-                            | product([topology_ports.host_proxy_metrics | default(8406)]))) }}
       topology_edge_sockets:
         description: HAProxy's root folder on the edge hosts, with the sockets of the WAF and the cache.
         type: str
-        default: /var/lib/haproxy
       topology_memory_parts:
         description: >-
           Number of the tiers C(app), C(data) and C(ops) that share this host. The stores and Prometheus divide their
           memory by it.
         type: int
-        default: "{{ [['app', 'data', 'ops'] | intersect(group_names) | length, 1] | max }}"
       topology_certificate_ports:
         description: >-
           Ports on which a host presents each certificate of the internal CA, by the name of the certificate. With
           C(postgres:PORT), TLS starts after a request in PostgreSQL's protocol. An alert checks all of these ports.
           C(freehold converge) reloads services that still present an older certificate than the one in their file.
         type: dict
-        default: >-
-          {{ topology_components.certificate_ports
-             | combine({'host_proxy': [topology_host_proxy_metrics[inventory_hostname]]}) }}
       topology_access:
         description: The access matrix, from which the firewall of every host is generated. Everything else is denied.
         type: list
         elements: dict
-        default: "{{ topology_platform_access }}"
         options:
           from:
             description: Sources, which are tiers, C(controller) or C(any).
@@ -244,69 +183,37 @@ argument_specs:
         description: The rows of C(topology_access) that the platform needs, to which an inventory can add its own.
         type: list
         elements: dict
-        default: >-
-          {{ topology_ports
-             | freehold.platform.access_rows(topology_ssh_ports[inventory_hostname], topology_logs_group) }}
       topology_optional_access:
         description: More rows for C(topology_access). Each applies only if the variable in its C(with) is set.
         type: list
         elements: dict
-        default: "{{ topology_components.optional_access }}"
       topology_published:
         description: >-
           Stores that outside clients reach through the edge: C(postgres), C(postgres_read) and C(rabbitmq), each with
           C(port) and C(allow) (docs/how-to/tcp.md).
         type: dict
-        default: {}
       topology_tcp:
         description: The published stores and the services of the kind C(tcp), for roles to read.
         type: dict
-        default: >-
-          {{ services | freehold.platform.with_compose(topology_compose_services, topology_application)
-             | freehold.platform.edge_tcp(topology_published, topology_access, topology_ports) }}
       topology_all_access:
         description: All rows of the access matrix that apply, for roles to read.
         type: list
         elements: dict
-        default: >-
-          {%- set rows = topology_access + topology_tcp.access -%}
-          {%- for row in topology_optional_access
-                if lookup('ansible.builtin.vars', row.with, default='') | string | lower
-                not in ['', '0', 'false', 'no', 'off', 'none', '[]', '{}'] -%}
-          {%- set _ = rows.append(row) -%}
-          {%- endfor -%}
-          {{ rows | map('freehold.platform.with_logs_group', topology_logs_group) }}
       topology_endpoints:
         description: Targets that containers can connect to, by their names for C(egress) in C(services).
         type: dict
-        default: "{{ topology_components.endpoints }}"
       topology_resolvers:
         description: >-
           Name servers for containers, by default those of the host. If that is one on loopback, set the name servers
           behind it.
         type: list
         elements: str
-        default: "{{ (ansible_facts['dns'] | default({})).nameservers | default([]) }}"
       topology_host_services:
         description: >-
           Services that roles run directly on hosts, on loopback. The host proxy forwards requests from the edge to
           them, as it does to replicas of services.
         type: list
         elements: dict
-        default: >-
-          {{ [{'name': 'identity', 'hosts': 'identity', 'port': 8080,
-               'health': '/auth/health/ready', 'health_port': 9000, 'metrics': '/auth/metrics',
-               'routes': [{'path': topology_issuer | urlsplit('path') ~ '/', 'timeout_ms': 10000},
-                          {'path': topology_issuer | urlsplit('path') ~ '/login-actions/', 'timeout_ms': 25000},
-                          {'path': '/auth/resources/', 'timeout_ms': 5000}]}]
-             + ([{'name': 'grafana', 'hosts': 'grafana', 'port': 3000,
-                  'health': '/grafana/api/health', 'health_port': 3000, 'sticky': true,
-                  'routes': [{'path': '/grafana', 'timeout_ms': 30000}]}] if topology_grafana_hosts else [])
-             + ([{'name': 'logs', 'hosts': topology_logs_group, 'port': 4180, 'health': '/ping', 'health_port': 4180,
-                  'routes': [{'path': '/select/vmui', 'timeout_ms': 35000},
-                             {'path': '/select/logsql/', 'timeout_ms': 35000},
-                             {'path': '/select/oauth2/', 'timeout_ms': 35000}]}]
-                if topology_log_search_hosts else []) }}
         options:
           name:
             description: Name with which the edge requests it.
@@ -345,22 +252,15 @@ argument_specs:
         description: Hosts that run Grafana. None, if no source provided it.
         type: list
         elements: str
-        default: >-
-          {{ groups['grafana'] | default([]) | sort
-             if query('ansible.builtin.fileglob', topology_state_dir ~ '/artifacts/grafana_*') else [] }}
       topology_jaeger_hosts:
         description: Hosts that store traces. None, if no source provided Jaeger.
         type: list
         elements: str
-        default: >-
-          {{ groups['jaeger'] | default([]) | sort
-             if query('ansible.builtin.fileglob', topology_state_dir ~ '/artifacts/jaeger-*') else [] }}
       topology_buckets:
         description: >-
           Buckets with the S3 API (docs/how-to/buckets.md).
         type: list
         elements: dict
-        default: "{{ topology_application.topology_buckets | default([]) }}"
         options:
           name:
             description: Name of the bucket.
@@ -376,96 +276,52 @@ argument_specs:
       topology_cached_buckets:
         description: "Public buckets whose objects the edge caches, each with a time in seconds: C({pictures: 300})."
         type: dict
-        default: {}
       topology_all_buckets:
         description: The entries of C(topology_buckets) and the buckets that services need, for roles to read.
         type: list
         elements: dict
-        default: "{{ topology_buckets + topology_needs.buckets }}"
       topology_bucket_keys:
         description: >-
           Secret key of each bucket. Its access key is C(NAME:freehold).
         type: dict
-        default: >-
-          {{ topology_all_buckets | freehold.platform.bucket_keys(swift_secret | default('')) }}
       topology_storage_hosts:
         description: >-
           Hosts that store the buckets: those of PostgreSQL without its read replicas. None, if C(swift_secret) is not
           set or C(topology_ports) lacks the ports.
         type: list
         elements: str
-        default: >-
-          {{ groups['postgres'] | default([]) | difference(groups['replica'] | default([])) | sort
-             if swift_secret | default('') and 'storage' in topology_ports else [] }}
       topology_postgres_version:
         description: >-
           Major version of PostgreSQL. After a change, run C(freehold upgrade-postgres). Debian 13 has only 17; others
           need C(base_apt_sources).
         type: int
-        default: 17
       topology_backup_hosts:
         description: >-
           Hosts that can back up PostgreSQL. None, if there are no buckets or C(backup_passphrase) is not set.
         type: list
         elements: str
-        default: "{{ topology_storage_hosts if backup_passphrase | default('') else [] }}"
       topology_traces_ratio:
         description: Share of requests that are traced, from 0 to 1. The edge chooses them. Errors are always traced.
         type: float
-        default: 0.01
       topology_logs_group:
         description: Name of the group that stores logs, C(logs) or C(loki), for roles to read.
         type: str
-        default: "{{ groups | freehold.platform.logs_group }}"
       topology_loki_hosts:
         description: Hosts that store the logs of all hosts. None, if no source provided VictoriaLogs.
         type: list
         elements: str
-        default: >-
-          {{ groups[topology_logs_group] | default([]) | sort
-             if query('ansible.builtin.fileglob', topology_state_dir ~ '/artifacts/victoria-logs-*') else [] }}
       topology_log_search_hosts:
         description: >-
           Hosts where operators search logs in a browser. None, if no source provided oauth2-proxy or its secrets are
           not set.
         type: list
         elements: str
-        default: >-
-          {{ topology_loki_hosts if query('ansible.builtin.fileglob', topology_state_dir ~ '/artifacts/oauth2-proxy-*')
-          and oauth2_proxy_client_secret | default('') and oauth2_proxy_cookie_secret | default('') else [] }}
       topology_stores:
         description: >-
           Stores for traces and logs. They listen on loopback, and the host proxy accepts requests for them from other
           hosts by their certificate.
         type: list
         elements: dict
-        default:
-          - name: jaeger
-            hosts: '{{ topology_jaeger_hosts }}'
-            port: '{{ topology_ports.traces }}'
-            health: /status
-            health_port: 13133
-            metrics_port: 8888
-            takes:
-              - method: POST
-                path: /v1/traces
-                units:
-                  - host_proxy
-          - name: victorialogs
-            hosts: '{{ topology_loki_hosts }}'
-            port: '{{ topology_ports.victorialogs }}'
-            health: /health
-            health_port: '{{ topology_ports.victorialogs }}'
-            metrics_port: '{{ topology_ports.victorialogs }}'
-            takes:
-              - method: POST
-                path: /insert/jsonline
-                units:
-                  - syslog_ng
-              - method: GET
-                path: /select/logsql/
-                units:
-                  - prometheus
         options:
           name:
             description: Name of the store, also the path of its metrics at the host proxy.
@@ -515,87 +371,65 @@ argument_specs:
         description: >-
           First two numbers of the services' own networks on each host. The third is the number of the service.
         type: str
-        default: 10.89
       topology_service_bridge_prefix:
         description: First part of the names of the services' network bridges. The number of the service follows.
         type: str
-        default: svc-
       topology_rotation:
         description: >-
           Step of C(freehold secrets rotate), with the old and new secrets. The command keeps it in the vault until it
           is done. Do not set it yourself.
         type: dict
-        default: {}
       topology_service_images:
         description: >-
           First image of each service, REPOSITORY@sha256:DIGEST, by the name of the repository. In the lab, they were
           just built.
         type: dict
-        default: {}
       topology_application:
         description: What the application that comes with Freehold adds to the lists of the roles, for roles to read.
         type: dict
-        default: "{{ sample_shop_application if sample_shop_enabled | bool else {} }}"
       topology_compose_services:
         description: >-
           Further entries like those of C(services), by project. C(freehold deploy) writes them from Compose files.
         type: dict
-        default: {}
       topology_entries:
         description: The entries of C(services) and of Compose projects as they are written, each with a number.
         type: list
         elements: dict
-        default: >-
-          {{ services | freehold.platform.with_compose(topology_compose_services, topology_application)
-             | freehold.platform.numbered(topology_state_dir) }}
       topology_services:
         description: The entries of C(services) with all keys, for roles to read.
         type: list
         elements: dict
-        default: >-
-          {{ topology_entries | freehold.platform.complete_services(topology_application.other_keys | default({})) }}
       external:
         description: >-
           Servers outside the platform that services use, such as a mail relay, RDS or S3, by a name of your choice
           (docs/reference/external.md).
         type: raw
-        default: {}
       topology_needs:
         description: The databases, queues, buckets and clients that services need, for roles to read.
         type: dict
-        default: "{{ topology_entries | freehold.platform.all_needs(topology_url, external) }}"
       topology_own_valkeys:
         description: The Valkeys that services have for themselves, with their ports, for roles to read.
         type: list
         elements: dict
-        default: "{{ topology_needs | freehold.platform.own_valkeys(topology_ports) }}"
       topology_unused_stores:
         description: Stores that have hosts, but no use in the inventory. Set it to C([]) to start them anyway.
         type: list
         elements: dict
-        default: >-
-          {{ topology_services
-             | freehold.platform.unused_stores(topology_published, groups, hostvars, topology_application) }}
       topology_idle_stores:
         description: >-
           Stores that are not started, because nothing has used them yet. The playbooks compute it. Do not set it.
         type: list
         elements: str
-        default: []
       topology_valkey_hosts:
         description: >-
           Hosts that each have a copy of these Valkeys. The default is the group C(valkey) without the tier C(shard).
         type: list
         elements: str
-        default: >-
-          {{ groups['valkey'] | default([]) | difference(groups['shard'] | default([])) | sort
-             or groups['valkey'] | default([]) | difference(groups['fleet_added'] | default([])) | sort }}
       topology_host_scaling:
         description: >-
           Autoscaling policy for the number of app hosts. C(freehold autoscale) adds and removes the hosts.
           If empty, the number changes only with C(-e app_hosts=NUMBER) of ansible/scale.yml.
         type: dict
-        default: {}
         options:
           min:
             description: >-
@@ -652,7 +486,6 @@ argument_specs:
           removes them. This works only in the lab. If empty, the number changes only with C(-e
           postgres_replicas=NUMBER) of ansible/scale.yml.
         type: dict
-        default: {}
         options:
           min:
             description: >-
@@ -695,11 +528,7 @@ argument_specs:
           numbers in that for PostgreSQL include the data hosts.
         type: list
         elements: dict
-        default: >-
-          {{ topology_host_scaling | freehold.platform.host_policies(topology_services, groups, 'app')
-             + topology_replica_scaling | freehold.platform.host_policies(topology_services, groups, 'postgres') }}
       services:
         description: The services that the platform runs. docs/reference/services.md describes their keys.
         type: list
         elements: dict
-        default: "{{ topology_application.services | default([]) }}"
