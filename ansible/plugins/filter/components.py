@@ -16,7 +16,7 @@ def with_ports(changed: Mapping[str, Any]) -> dict[str, Any]:
     return {**model.PORTS, **changed}
 
 
-def access_rows(ports: Mapping[str, Any], ansible_port: int, logs: str) -> list[model.Row]:
+def firewall_rows(ports: Mapping[str, Any], ansible_port: int, logs: str) -> list[model.Row]:
     """Return the platform's rows of the access matrix."""
     return model.access(model.ports_in_use(ports), ansible_port, logs)
 
@@ -49,4 +49,4 @@ class FilterModule:
 
     def filters(self) -> dict[str, Any]:
         """Return them by name."""
-        return {one.__name__: one for one in (with_ports, access_rows, with_logs_group, components, model.logs_group)}
+        return {one.__name__: one for one in (with_ports, firewall_rows, with_logs_group, components, model.logs_group)}

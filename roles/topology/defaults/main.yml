@@ -102,7 +102,7 @@ topology_certificate_ports: >-
 topology_access: "{{ topology_platform_access }}"
 topology_platform_access: >-
   {{ topology_ports
-     | freehold.platform.access_rows(topology_ssh_ports[inventory_hostname], topology_logs_group) }}
+     | freehold.platform.firewall_rows(topology_ssh_ports[inventory_hostname], topology_logs_group) }}
 
 # More rows, each only if the variable that it names in `with` is set.
 topology_optional_access: "{{ topology_components.optional_access }}"
