@@ -9,7 +9,6 @@ import subprocess
 import threading
 import time
 from collections.abc import Callable, Iterator, Mapping
-from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -153,28 +152,6 @@ def phase(name: str) -> Iterator[Phase]:
     finally:
         current.seconds = time.monotonic() - current.started
     notes.print(f"[green]done[/]   {name:<16} {_clock(current.seconds):>6}  {current.describe()}".rstrip(), markup=True)
-
-
-@contextmanager
-def ahead(work: Callable[[Phase], None]) -> Iterator[Callable[[Phase], None]]:
-    """Start the work of a later phase in the background, and yield a function that waits for it in that phase.
-
-    That function raises what the work has raised. If the block ends earlier, the work's commands are terminated.
-    """
-    hidden = Phase("ahead")
-    with ThreadPoolExecutor(1) as pool:
-        working = pool.submit(work, hidden)
-
-        def finish(current: Phase) -> None:
-            while not wait([working], timeout=0.2).done:
-                current.text = hidden.text
-            current.text = hidden.text
-            working.result()
-
-        try:
-            yield finish
-        finally:
-            hidden.cancel()
 
 
 def _shortened(command: list[str], words: int = 12) -> str:

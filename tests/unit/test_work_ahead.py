@@ -11,7 +11,8 @@ from queue import Queue
 
 import pytest
 
-from freehold.controller.progress import CommandError, Phase, ahead
+from freehold.controller.background import ahead
+from freehold.controller.progress import CommandError, Phase
 
 PATIENCE_SECONDS = 120
 

@@ -20,8 +20,9 @@ from typing import Any
 
 from freehold import paths
 from freehold.controller import playbooks, prerequisites, secrets
+from freehold.controller.background import ahead
 from freehold.controller.hints import hint
-from freehold.controller.progress import CommandError, Phase, ahead, console, phase
+from freehold.controller.progress import CommandError, Phase, console, phase
 from freehold.controller.site_proxy import avoids_proxy, private_address
 from freehold.controller.state_folders import LAB_INVENTORY, VAGRANT_INVENTORY
 from freehold.errors import UserError
