@@ -90,10 +90,11 @@ class Shop(_Target):
         """Return what happens at twice the highest rate, and after the drop to half of the highest."""
         plan = overload.Plan(highest, seconds)
         with self._changing():
-            low, surge = overload.send(self._server, self._mix.requests, plan)
+            answers = overload.send(self._server, self._mix.requests, plan)
+        together = [answer for own in answers for answer in own]
         with suppress(AssertionError):  # `findings` reports missing orders, with the rest of the result
-            self._settle(low + surge)
-        return overload.summary(plan, low, surge) | self._prices(low + surge)
+            self._settle(together)
+        return overload.summary(plan, answers) | self._prices(together)
 
     def findings(self) -> Json:
         """Return what is wrong with the orders, and what the platform uses at rest."""

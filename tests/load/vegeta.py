@@ -40,6 +40,7 @@ ANSWER_SECONDS = 10  # one more than the edge tries
 MOST_OPEN = 990
 AT_ONCE = 8  # without a rate
 UNPACED_SECONDS = 600
+_GROUP, _MAX_SHARES = Path("/sys/fs/cgroup/cpu/freehold-load"), 262144
 _CACHE_HIT = re.compile(rb"^cache-status:.*\bedge; *hit", re.IGNORECASE | re.MULTILINE)
 _RETRY_AFTER = re.compile(rb"^retry-after:", re.IGNORECASE | re.MULTILINE)
 
@@ -92,6 +93,16 @@ def send(server: Server, requests: Sequence[Request], rate: int = 0) -> list[Ans
         return attack.answers()
 
 
+def _go_first() -> None:
+    """Let the generator run before the lab. With real-time priority, Go's idle threads would take a third more CPU."""
+    try:
+        _GROUP.mkdir(exist_ok=True)
+        (_GROUP / "cpu.shares").write_text(str(_MAX_SHARES), encoding="ascii")
+        (_GROUP / "cgroup.procs").write_text("0", encoding="ascii")
+    except OSError:  # no root, or no CPU controller of version 1
+        cgroups.go_first()
+
+
 @dataclass(frozen=True)
 class Attack:
     """Requests that are written to a file, so that only sending them falls into a measurement."""
@@ -104,7 +115,7 @@ class Attack:
         """Send all requests, and return after the last answer."""
         direct = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
         command = [str(program()), "attack", *self.options, f"-output={self.results}"]
-        subprocess.run(command, check=True, env=direct, preexec_fn=cgroups.go_first)
+        subprocess.run(command, check=True, env=direct | {"GOGC": "400"}, preexec_fn=_go_first)
 
     def answers(self) -> list[Answer]:
         """Return an answer for each request that was sent."""
@@ -137,6 +148,8 @@ def prepared(
         options = [
             *(f"-targets={targets}", "-format=json", "-lazy", f"-rate={rate}", f"-duration={seconds:.3f}s"),
             *(f"-timeout={ANSWER_SECONDS}s", f"-max-workers={max_open if rate else AT_ONCE}", "-max-body=200"),
+            # Otherwise Go begins a TLS handshake for each request that finds no idle connection, thousands in a second.
+            f"-max-connections={max_open}",
             # With HTTP/2, all customers would share one connection.
             *("-http2=false", "-redirects=0", *([f"-root-certs={server.authority}"] if server.authority else [])),
             *([f"-laddr={server.source}"] if server.source else []),

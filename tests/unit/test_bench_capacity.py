@@ -40,11 +40,15 @@ def answers(rate: int, count: int, began: float = 1000) -> list[Answer]:
     return [Answer("order", 0.02, "", b"", due=began + number / rate) for number in range(count)]
 
 
+def generators() -> list[list[Answer]]:
+    """Return the answers of an overload that has its full rate from the time 1000 to 1010."""
+    return [answers(50, count, 997 + number) for number, count in enumerate(PLAN.counts)]
+
+
 def result() -> Json:
     ours = load(500, 60, cpu_ms=1.5)
     level = {"rate": 500, "platform": ours, "runs": [ours], "runs_passed": 1, "empty": {"cpu_ms": 0.25}}
     level["peer"] = load(500, 11000, failed=900)
-    low, surge = answers(50, PLAN.low_count), answers(150, PLAN.surge_count)
     return {
         "commit": "0123456789",
         "changed": False,
@@ -59,7 +63,7 @@ def result() -> Json:
         "memory_mb_by_part": {},
         "levels": [level | {"ratios": bench.ratios(level)}],
         "ladders": {"platform": climb(800, 800), "peer": climb(300, 300)},
-        "overload": overload.summary(PLAN, low, surge) | {"prices": PRICES},
+        "overload": overload.summary(PLAN, generators()) | {"prices": PRICES},
     }
 
 
@@ -107,20 +111,30 @@ def test_four_of_five_runs_decide(times: list[int], deciding: int) -> None:
 
 
 def test_an_overload_counts_successes_refusals_and_other_failures_apart() -> None:
-    """Of the surge, 1,200 are refused, 100 fail otherwise, and 10 are never sent."""
-    surge = answers(150, 1490)
-    surge[:1200] = [one._replace(error="503", refused=True, seconds=0.002) for one in surge[:1200]]
-    surge[1200:1300] = [one._replace(error="timeout", seconds=10) for one in surge[1200:1300]]
-    found = overload.summary(PLAN, answers(50, PLAN.low_count), surge)
+    """At the full rate, 1,200 are refused, 100 fail otherwise, and 10 are never sent."""
+    low, *surges = generators()
+    for surge in surges:
+        surge[-400:] = [one._replace(error="503", refused=True, seconds=0.002) for one in surge[-400:]]
+    surges[2] = [one._replace(error="timeout", seconds=10) for one in surges[2][:100]] + surges[2][100:]
+    surges[0] = surges[0][:100] + surges[0][110:]
+    found = overload.summary(PLAN, [low, *surges])
     assert (found["rate"], found["succeeded_rate"], found["share_of_highest"]) == (200, 69, 0.69)
     assert (found["succeeded_p99_ms"], found["refused"], found["refused_p99_ms"]) == (20, 1200, 2)
     assert (found["errors"], found["passed"]) == ({"not sent": 10, "timeout": 100}, False)
 
 
+def test_slow_answers_count_while_the_load_still_rises() -> None:
+    low, *surges = generators()
+    low[:50] = [one._replace(seconds=2) for one in low[:50]]
+    found = overload.summary(PLAN, [low, *surges])
+    assert (found["succeeded_rate"], found["succeeded_p99_ms"], found["passed"]) == (200, 2000, False)
+
+
 @pytest.mark.parametrize(("slow_until", "unsent", "passed"), [(1012.9, 0, True), (1013.5, 0, False), (0, 1, False)])
 def test_recovery_counts_from_three_seconds_after_the_drop(slow_until: float, unsent: int, passed: bool) -> None:
-    low = [one._replace(seconds=2) if one.due < slow_until else one for one in answers(50, PLAN.low_count - unsent)]
-    recovery = overload.summary(PLAN, low, answers(150, PLAN.surge_count))["recovery"]
+    low, *surges = generators()
+    low = [one._replace(seconds=2) if one.due < slow_until else one for one in low[: len(low) - unsent]]
+    recovery = overload.summary(PLAN, [low, *surges])["recovery"]
     assert (recovery["requests"], recovery["failed"], recovery["passed"]) == (250, unsent, passed)
 
 
