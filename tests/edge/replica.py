@@ -23,6 +23,7 @@ from concurrent.futures import ThreadPoolExecutor
 ARRIVALS: Counter[str] = Counter()
 CHANGES: list[list[str]] = []
 WORKERS: dict[str, ThreadPoolExecutor] = defaultdict(lambda: ThreadPoolExecutor(1))
+WAITING: dict[str, set[object]] = defaultdict(set)
 
 
 class Server(http.server.ThreadingHTTPServer):
@@ -69,7 +70,11 @@ class Replica(http.server.BaseHTTPRequestHandler):
             "arrivals": ARRIVALS[self.path],
             "changes": len(CHANGES),
         }
-        WORKERS[f"{self.name} {self.host}"].submit(time.sleep, float(self.wish("X-Work", "0"))).result()
+        worker = f"{self.name} {self.host}"
+        seen["waiting"] = len(WAITING[worker])
+        WAITING[worker].add(self)
+        WORKERS[worker].submit(time.sleep, float(self.wish("X-Work", "0"))).result()
+        WAITING[worker].remove(self)
         time.sleep(float(self.wish("X-Sleep", "0")))
         body = json.dumps(seen).encode()
         self.send_response(int(self.wish("X-Status", "200")))

@@ -126,6 +126,14 @@ def test_long_polls_are_no_overload(proxies: Proxies) -> None:
     assert statuses(proxies.send_all([*polls, *[request("/polled/")] * 200], pause=0.015)) == {OK: 400}
 
 
+def test_a_slow_host_gets_a_few_requests_at_a_time(proxies: Proxies) -> None:
+    # The other hosts have some 30 open requests each. With an equal share, as many would wait on app1.
+    slow = request("/polled/", {"X-Sleep": "2", "X-Work": "app1=0.5"})
+    answers = proxies.send_all([slow] * 480, pause=1 / 30)
+    waits = [answer.said("waiting") for answer in answers[300:] if answer.said("host") == "app1"]
+    assert (statuses(answers), max(waits) < 8) == ({OK: 480}, True), waits
+
+
 def test_the_surplus_is_refused_and_writes_last(proxies: Proxies) -> None:
     # Three replicas can answer 30 requests a second. They get 20 writes and 60 reads, for 15 seconds.
     work = {"X-Work": "0.1"}
@@ -135,6 +143,7 @@ def test_the_surplus_is_refused_and_writes_last(proxies: Proxies) -> None:
     counts = statuses(answers)
     assert (set(counts), 0.7 * 450 < counts[OK] < 1.3 * 450) == ({OK, REFUSED}, True), counts
     assert {answer.headers["retry-after"] for answer in answers if answer.status == REFUSED} == {"1"}
+    assert 0 < sum(line["status"] == REFUSED for line in logged(proxies, "/busy/")) < counts[REFUSED] / 3
     assert statuses([proxies.send("/busy/") for _ in range(10)]) == {OK: 10}
     watch.wait_for(lambda: proxies.tell("show map /etc/haproxy/overloads.map").split(), pause=0.5)
 

@@ -1,63 +1,74 @@
--- Limits the open requests of a service while its replicas make requests wait (docs/reference/edge.md#overload).
+-- Keeps requests at the edge while replicas would make them wait, and refuses the surplus
+-- (docs/reference/edge.md#overload).
 --
--- Response times cannot show that, because a long poll is slow too. So a probe asks for the service's health path, and
--- waits wherever other requests wait. The limits go to a map, by which the backends refuse requests.
+-- Response times cannot show waiting, because a long poll is slow too. So a probe asks each host for the service's health
+-- path, and waits wherever other requests wait. A host with late probes gets fewer requests at a time. When all hosts are
+-- full, HAProxy queues the rest. A map says how long that queue may be.
 --
 -- HAProxy loads this file once for each service.
 local map, socket, max_wait_ms, service, health = ...
 max_wait_ms = tonumber(max_wait_ms)
 
--- With fewer open requests, a service needs no probes. No limit is lower than half of this.
+-- With fewer open requests, a service needs no probes.
 local BUSY = 32
-local MIN_LIMIT = BUSY / 2
+-- A host always gets this many requests at a time.
+local MIN_LIMIT = 4
 local PAUSE_MS = 100
 -- An idle service's health path may be slow. That time is measured at this interval, and is no waiting.
-local MEASURE_MS, MAX_MEASURED_MS = 10000, 1000
--- A limit ends after this many probes in a row did not wait.
+local MEASURE_MS, MAX_MEASURED_MS = 30000, 1000
+-- Limits rise slowly for this long after a late probe.
+local CAUTIOUS_MS = 1000
+-- A limit ends after this many pauses in which it was not needed.
 local RECOVERED = 20
+-- The rate at which hosts take requests is the mean of this many pauses.
+local RATE_PAUSES = 10
 
--- A limit begins when the overload has lasted for `after_ms`, or when `at_once` requests are open.
-local reads = { name = "reads", after_ms = 1000, at_once = 4 * BUSY }
-local writes = { name = "writes", after_ms = 5000, at_once = 8 * BUSY }
+-- Refusals begin when the queue has been too long for `after_ms`, or when it has `at_once` requests.
+local reads = { name = "reads", after_ms = 1000, at_once = BUSY }
+local writes = { name = "writes", after_ms = 5000, at_once = 2 * BUSY }
+
+local backends, hosts, late_at = {}, {}, 0
 
 local function now_ms()
   local now = core.now()
   return now.sec * 1000 + now.usec // 1000
 end
 
--- Returns the service's servers in all backends that have a limit, and one of them for each host.
+-- Finds the service's backends for ordinary requests. A host has a server in each of them.
 local function find_servers()
-  local all, by_host, hosts = {}, {}, {}
   for name, backend in pairs(core.backends) do
     if name:match("^(.-)_[1-9]") == service then
+      backends[#backends + 1] = backend
       for host, server in pairs(backend.servers) do
-        all[#all + 1] = server
-        if not by_host[host] and not host:find("%-unasked$") then
-          by_host[host], hosts[#hosts + 1] = true, { name = host, server = server }
+        if not host:find("%-unasked$") then
+          hosts[host] = hosts[host] or { name = host, servers = {}, max_limit = server:get_maxconn() }
+          table.insert(hosts[host].servers, server)
         end
       end
     end
   end
-  return all, hosts
 end
 
-local function open_requests(servers)
-  local count = 0
-  for _, server in ipairs(servers) do
-    count = count + server:get_cur_sess()
+-- Returns the open requests of a host: all, and those of its busiest backend.
+local function open_requests(host)
+  local all, most = 0, 0
+  for _, server in ipairs(host.servers) do
+    local open = server:get_cur_sess()
+    all, most = all + open, math.max(most, open)
   end
-  return count
+  return all, most
 end
 
--- Returns the hosts that get requests.
-local function in_use(hosts)
-  local found = {}
-  for _, host in ipairs(hosts) do
-    if host.server:get_stats().status:find("^UP") then
-      found[#found + 1] = host.name
-    end
+local function is_busy()
+  local open = 0
+  for _, host in pairs(hosts) do
+    open = open + open_requests(host)
   end
-  return found
+  return open >= BUSY
+end
+
+local function is_in_use(host)
+  return host.servers[1]:get_stats().status:find("^UP") ~= nil
 end
 
 -- Returns the time until a replica of the host answers, but at most `limit_ms`, and whether it answered with success.
@@ -66,7 +77,7 @@ local function probe(host, limit_ms)
   connection:settimeout(limit_ms / 1000)
   -- The host proxy answers a health check itself, unless it has a request ID.
   local request = ("GET %s HTTP/1.1\r\nHost: %s\r\nX-Freehold-Service: %s\r\nX-Freehold-Host: %s\r\n"):format(
-    health, service, service, host
+    health, service, service, host.name
   ) .. "X-Request-ID: probe\r\nConnection: close\r\n\r\n"
   if connection:connect(socket) and connection:send(request) then
     line = connection:receive("*l")
@@ -75,95 +86,124 @@ local function probe(host, limit_ms)
   return math.min(now_ms() - started, limit_ms), line ~= nil and line:find("^HTTP/1.1 [2-4]") ~= nil
 end
 
-local function set_limit(kind, limit)
+local function set_limit(host, limit)
+  host.limit = limit and math.min(math.max(limit, MIN_LIMIT), host.max_limit)
+  for _, server in ipairs(host.servers) do
+    server:set_maxconn(tostring(math.floor(host.limit or host.max_limit)))
+  end
+end
+
+-- Probes a host once, and lowers or raises its limit.
+local function adjust(host)
+  local late_ms = max_wait_ms + 2 * host.usual_ms
+  local is_late = probe(host, late_ms) >= late_ms
+  local _, open = open_requests(host)
+  if is_late then
+    host.unneeded, late_at = 0, now_ms()
+    set_limit(host, 0.7 * math.min(host.limit or open, open))
+  elseif host.limit and open >= math.floor(host.limit) then
+    host.unneeded = 0
+    -- While other hosts are late, this host's requests may wait for them, where no probe sees it.
+    set_limit(host, now_ms() - late_at < CAUTIOUS_MS and host.limit + 0.5 or 1.1 * open + 2)
+  elseif host.limit then
+    host.unneeded = host.unneeded + 1
+    set_limit(host, host.unneeded < RECOVERED and host.limit or nil)
+  end
+end
+
+local function watch_host(host)
+  local measure_at, earlier_ms = 0, MAX_MEASURED_MS
+  while true do
+    if host.usual_ms and (host.limit or (is_busy() and is_in_use(host))) then
+      adjust(host)
+    elseif now_ms() >= measure_at and is_in_use(host) then
+      local took_ms, answered = probe(host, MAX_MEASURED_MS)
+      if answered then
+        host.usual_ms, earlier_ms = math.min(took_ms, earlier_ms), took_ms
+      end
+      measure_at = now_ms() + (host.usual_ms and MEASURE_MS or 1000)
+    end
+    core.msleep(PAUSE_MS)
+  end
+end
+
+local function is_limited()
+  for _, host in pairs(hosts) do
+    if host.limit then
+      return true
+    end
+  end
+  return false
+end
+
+-- Returns the number of requests in the queue, and of all that have gone to a host.
+local function count()
+  local waiting, sent = 0, 0
+  for _, backend in ipairs(backends) do
+    waiting = waiting + backend:get_stats().qcur
+  end
+  for _, host in pairs(hosts) do
+    for _, server in ipairs(host.servers) do
+      local stats = server:get_stats()
+      waiting, sent = waiting + stats.qcur, sent + stats.stot
+    end
+  end
+  return waiting, sent
+end
+
+-- Refuses requests of a kind while `max_waiting` are in the queue. With nil, all are accepted.
+local function refuse(kind, max_waiting)
   local key = service .. ":" .. kind.name
-  if limit then
-    core.set_map(map, key, tostring(math.floor(limit)))
+  if max_waiting then
+    core.set_map(map, key, tostring(math.floor(max_waiting)))
   else
     core.del_map(map, key)
   end
-  if not limit ~= not kind.limit then
-    core.Warning(("%s %s %s"):format(service, limit and "is overloaded: refusing some" or "accepts all", kind.name))
+  if kind.is_refused ~= (max_waiting and true) then
+    core.Warning(("%s %s %s"):format(service, max_waiting and "is overloaded: refusing some" or "accepts all", kind.name))
   end
-  kind.limit = limit
+  kind.is_refused = max_waiting and true
 end
 
-local function lower_limit(kind, open)
-  kind.prompt = 0
-  set_limit(kind, math.max(MIN_LIMIT, 0.7 * math.min(kind.limit or open, open)))
-end
-
-local function is_due(kind, open, lasted_ms)
-  return lasted_ms >= kind.after_ms or open >= kind.at_once
-end
-
--- Called after a late probe, while most hosts are late.
-local function lower(open, lasted_ms)
-  if not reads.limit then
-    reads.open_before = open
-  end
-  -- Writes are only refused if refusing reads did not help.
-  if writes.limit or (is_due(writes, open, lasted_ms) and open > reads.open_before) then
-    lower_limit(writes, open)
-  end
-  if reads.limit or is_due(reads, open, lasted_ms) then
-    lower_limit(reads, open)
+-- Begins, adjusts or ends the refusals of a kind. Pauses are counted, not seconds, so a stall of this host counts as one.
+local function judge(kind, waiting, max_waiting, may_begin)
+  local is_full = waiting >= max_waiting
+  kind.full_ms, kind.calm = is_full and kind.full_ms + PAUSE_MS or 0, is_full and 0 or kind.calm + 1
+  if kind.is_refused or (may_begin and is_full and (kind.full_ms >= kind.after_ms or waiting >= kind.at_once)) then
+    refuse(kind, kind.calm < RECOVERED and max_waiting or nil)
   end
 end
 
--- Called after a prompt probe, unless most hosts are late. Writes get the room first.
-local function raise(open)
-  local kind = writes.limit and writes or reads
-  if kind.limit then
-    kind.prompt = kind.prompt + 1
-    set_limit(kind, kind.prompt < RECOVERED and 1.1 * math.max(kind.limit, open) + 2 or nil)
+-- Watches the queue for as long as a host has a limit.
+local function watch_queue()
+  local history, waiting_before = {}, 0
+  reads.full_ms, reads.calm, writes.full_ms, writes.calm = 0, 0, 0, 0
+  while is_limited() do
+    local waiting, sent = count()
+    table.insert(history, sent)
+    local per_ms = (sent - history[1]) / (#history * PAUSE_MS)
+    if #history > RATE_PAUSES then
+      table.remove(history, 1)
+    end
+    waiting_before = reads.is_refused and waiting_before or waiting
+    judge(reads, waiting, 1, true)
+    -- Writes may wait if the hosts will take them in time, and are only refused if refusing reads did not help.
+    judge(writes, waiting, math.max(per_ms * max_wait_ms, MIN_LIMIT), waiting > waiting_before)
+    core.msleep(PAUSE_MS)
   end
-end
-
--- One slow host is no overload, because the others take its requests.
-local function are_most_late(hosts, late)
-  local count = 0
-  for _, host in ipairs(hosts) do
-    count = count + (late[host] and 1 or 0)
-  end
-  return count > #hosts / 2
+  refuse(reads, nil)
+  refuse(writes, nil)
 end
 
 core.register_task(function()
-  local servers, hosts = find_servers()
-  local turn, late, lasted_ms = 0, {}, 0
-  local measured_at, usual_ms, earlier_ms = 0, nil, MAX_MEASURED_MS
+  find_servers()
+  for _, host in pairs(hosts) do
+    core.register_task(watch_host, host)
+  end
   while true do
-    local open = open_requests(servers)
-    local is_busy = usual_ms and (open >= BUSY or reads.limit)
-    local used = (is_busy or now_ms() - measured_at > (usual_ms and MEASURE_MS or 1000)) and in_use(hosts) or {}
-    turn = turn + 1
-    local host = #used > 0 and used[turn % #used + 1]
-    if host and is_busy then
-      local limit_ms = max_wait_ms + 2 * usual_ms
-      -- A late answer to almost no requests is no overload.
-      late[host] = probe(host, limit_ms) >= limit_ms and open >= MIN_LIMIT / 2
-      if not are_most_late(used, late) then
-        lasted_ms = 0
-        if not late[host] then
-          raise(open_requests(servers))
-          core.msleep(PAUSE_MS)
-        end
-      elseif late[host] then
-        -- Probes are counted, not seconds, so a pause of this host counts as one.
-        lasted_ms = lasted_ms + max_wait_ms
-        lower(open_requests(servers), lasted_ms)
-      end
-    else
-      if host then
-        local took_ms, answered = probe(host, MAX_MEASURED_MS)
-        measured_at = now_ms()
-        if answered then
-          usual_ms, earlier_ms = math.min(took_ms, earlier_ms), took_ms
-        end
-      end
-      late, lasted_ms = {}, 0
-      core.msleep(PAUSE_MS)
+    if is_limited() then
+      watch_queue()
     end
+    core.msleep(PAUSE_MS)
   end
 end)

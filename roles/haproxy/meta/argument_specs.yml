@@ -171,8 +171,8 @@ argument_specs:
       haproxy_logged_per_second:
         description: >-
           Above this many requests a second, the edge logs only about this many fast successes, chosen at random. It
-          always logs errors, retries, requests of 100 ms or more, and those with a sampled trace. 0 logs all requests.
-          New inventories have 20.
+          always logs retries, requests of 100 ms or more, those with a sampled trace, and errors other than refusals in
+          an overload. 0 logs all requests. New inventories have 20.
         type: int
         default: 0
       haproxy_silence_ms:
