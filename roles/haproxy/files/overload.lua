@@ -1,9 +1,9 @@
 -- Keeps requests at the edge while replicas would make them wait, and refuses the surplus
 -- (docs/reference/edge.md#overload).
 --
--- Response times cannot show waiting, because a long poll is slow too. So a probe asks each host for the service's health
--- path, and waits wherever other requests wait. A host with late probes gets fewer requests at a time. When all hosts are
--- full, HAProxy queues the rest. A map says how long that queue may be.
+-- Response times cannot show waiting, because a long poll is slow too. So a probe asks each host for the service's
+-- health path, and waits wherever other requests wait. A host with late probes gets fewer requests at a time. When all
+-- hosts are full, HAProxy queues the rest. A map says how long that queue may be.
 --
 -- HAProxy loads this file once for each service.
 local map, socket, max_wait_ms, service, health = ...
@@ -160,12 +160,13 @@ local function refuse(kind, max_waiting)
     core.del_map(map, key)
   end
   if kind.is_refused ~= (max_waiting and true) then
-    core.Warning(("%s %s %s"):format(service, max_waiting and "is overloaded: refusing some" or "accepts all", kind.name))
+    local state = max_waiting and "is overloaded: refusing some" or "accepts all"
+    core.Warning(("%s %s %s"):format(service, state, kind.name))
   end
   kind.is_refused = max_waiting and true
 end
 
--- Begins, adjusts or ends the refusals of a kind. Pauses are counted, not seconds, so a stall of this host counts as one.
+-- Begins, adjusts or ends the refusals of a kind. It counts pauses, so a stall of this host counts as one.
 local function judge(kind, waiting, max_waiting, may_begin)
   local is_full = waiting >= max_waiting
   kind.full_ms, kind.calm = is_full and kind.full_ms + PAUSE_MS or 0, is_full and 0 or kind.calm + 1
