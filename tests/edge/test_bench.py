@@ -50,4 +50,6 @@ def test_no_request_of_the_benchmark_fails_or_needs_the_rule_engine(mixed_rate: 
     (found,) = (level["platform"] for level in result["levels"])
     assert (found["failed"], result["faults"]) == (0, [])
     assert set(PARTS) <= set(found["cpu_ms_by_part"])
-    assert found["cpu_ms_by_part"]["waf"] < found["cpu_ms"] / 50
+    # Each change of a price is inspected.
+    inspected = found["prices"]["changes"] / found["requests"]
+    assert found["cpu_ms_by_part"]["waf"] < found["cpu_ms"] * (1 / 50 + 2 * inspected)
