@@ -12,7 +12,3 @@ fleet_volumes:
     paths: [/var/lib/containers, /var/lib/docker-registry, /var/lib/swift, /var/lib/freehold-volumes]
 # The edge answers reads of products.
 sample_shop_cache: true
-# As `freehold init` sets them. This machine is never banned.
-haproxy_failed_logins_per_source: 60
-haproxy_ban_after: 200
-firewall_new_connections_per_source: 200

@@ -22,6 +22,11 @@ topology_controller_networks: ["{{ lab_prefix }}.1/32"]
 fleet_builders:
   app: {address: "{{ lab_prefix }}.242"}
 
+# Against abuse from one address, as `freehold init` sets them (docs/how-to/limits.md).
+haproxy_failed_logins_per_source: 60
+haproxy_ban_after: 200
+firewall_new_connections_per_source: 200
+
 # The edge keeps requests on its own host, refuses what would only wait, and samples its log under load
 # (docs/reference/edge.md).
 haproxy_prefer_local: true
