@@ -9,7 +9,8 @@
 local map, socket, max_wait_ms, service, health = ...
 max_wait_ms = tonumber(max_wait_ms)
 
--- With fewer open requests, a service needs no probes.
+-- With fewer open requests, a service needs no probes. Its hosts together always get this many at a time, because
+-- fewer requests do not help if other programs make the probes late.
 local BUSY = 32
 -- A host always gets this many requests at a time.
 local MIN_LIMIT = 4
@@ -87,10 +88,20 @@ local function probe(host, limit_ms)
 end
 
 local function set_limit(host, limit)
-  host.limit = limit and math.min(math.max(limit, MIN_LIMIT), host.max_limit)
+  host.limit = limit and math.min(limit, host.max_limit)
   for _, server in ipairs(host.servers) do
     server:set_maxconn(tostring(math.floor(host.limit or host.max_limit)))
   end
+end
+
+local function min_limit(host)
+  local missing = BUSY
+  for _, other in pairs(hosts) do
+    if other ~= host and is_in_use(other) then
+      missing = missing - (other.limit or other.max_limit)
+    end
+  end
+  return math.max(missing, MIN_LIMIT)
 end
 
 -- Probes a host once, and lowers or raises its limit.
@@ -100,7 +111,7 @@ local function adjust(host)
   local _, open = open_requests(host)
   if is_late then
     host.unneeded, late_at = 0, now_ms()
-    set_limit(host, 0.7 * math.min(host.limit or open, open))
+    set_limit(host, math.max(0.7 * math.min(host.limit or open, open), min_limit(host)))
   elseif host.limit and open >= math.floor(host.limit) then
     host.unneeded = 0
     -- While other hosts are late, this host's requests may wait for them, where no probe sees it.
