@@ -6,6 +6,8 @@ layout: three
 all:
   children:
     node:
+      # The edge answers reads of products. It is set here, so that any file in group_vars can override it.
+      vars: {sample_shop_cache: true}
       hosts:
         node1: {zone: a, address: "{{ lab_prefix }}.17"}
         node2: {zone: b, address: "{{ lab_prefix }}.18"}

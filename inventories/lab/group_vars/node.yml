@@ -10,5 +10,3 @@ fleet_volumes:
   - name: images
     size_mb: 12288
     paths: [/var/lib/containers, /var/lib/docker-registry, /var/lib/swift, /var/lib/freehold-volumes]
-# The edge answers reads of products.
-sample_shop_cache: true
