@@ -108,7 +108,8 @@ def test_a_host_without_haproxy_gets_no_users(site: Site, router: Router, surviv
     host = chosen(site, router, survivor)
     with faults.stopped(site, [host], "haproxy"):
         until_answered(site, host, set(site.groups["edge"]) - {host})
-        assert router.chosen() not in {"", host}
+        # BIRD has a check of its own, which may come after that of the name server.
+        watch.wait_for(lambda: [f"the router uses {router.chosen()!r}"] * (router.chosen() in {"", host}), pause=0.1)
     until_answered(site, host, set(site.groups["edge"]))
 
 
