@@ -80,7 +80,7 @@ class Server(Section, frozen=True, kw_only=True):
         for key, value in given.items():
             if key not in known:
                 problems.append(f"`{place}` can have {', '.join(known)} for `needs.{kind}` (it has {key})")
-            elif key in present and (form := known[key].form):
+            elif key in present and isinstance(form := known[key].form, forms.Form):
                 try:
                     values[key] = form.read(value)
                 except (TypeError, ValueError):

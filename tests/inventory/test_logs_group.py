@@ -11,7 +11,8 @@ from freehold.controller import playbooks
 from tests.inventory.conftest import ROOT, Inventory
 from tests.inventory.test_ssh import named
 
-OPS, APP = {"children": {"ops": {}}}, {"hosts": {"app1": {}}}
+OPS: dict[str, object] = {"children": {"ops": {}}}
+APP: dict[str, object] = {"hosts": {"app1": {}}}
 
 
 def with_groups(inventory: Inventory, groups: dict[str, object]) -> None:
