@@ -39,6 +39,10 @@ def read_service(entry: object, problems: list[Problem]) -> Service | None:
     place = Place(forms.visible(entry.get("name")), problems=problems)
     # An empty value of these keys means the same as none.
     given = {key: value for key, value in entry.items() if value or key not in ("needs", "scaling", "task")}
+    # A task's queue implies this need, so released versions accept any empty value for it.
+    task, needs = given.get("task"), given.get("needs")
+    if isinstance(task, Mapping) and task.get("queue") and isinstance(needs, Mapping) and "rabbitmq" in needs:
+        given["needs"] = {**needs, "rabbitmq": needs["rabbitmq"] or {}}
     # Commands that only read the inventory, and roles that run no container, work without these.
     for key in ("name", "image"):
         if key not in given:

@@ -95,3 +95,9 @@ def test_retired_filters_still_answer() -> None:
     assert filters["unanswerable_policies"]([entry]) == ["shop"]
     policies = [{"name": "shop", "hosts": "app", "min": 20, "max": 19}]
     assert filters["narrow_policies"](policies) == filters["crowded_policies"](policies, GROUPS, 9) == ["shop"]
+
+
+@pytest.mark.parametrize("empty", [[], "", False, None])
+def test_a_task_with_a_queue_may_have_any_empty_value_for_rabbitmq(empty: object) -> None:
+    entry = {"name": "a", "image": "a", "kind": "task", "task": {"queue": "jobs"}}
+    assert read_services([entry | {"needs": {"rabbitmq": empty}}])[1] == []
