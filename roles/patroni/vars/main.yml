@@ -133,7 +133,7 @@ __patroni_parameters:
   password_encryption: scram-sha-256
   autovacuum_naptime: 20s
   autovacuum_vacuum_scale_factor: 0.05
-  autovacuum_analyze_scale_factor: 0.02
+  autovacuum_analyze_scale_factor: 0.1
   log_destination: stderr
   logging_collector: "off"
   log_line_prefix: "%p %q%u@%d %a "
