@@ -35,6 +35,6 @@ $(TIERS): venv
 	$(FREEHOLD) test $(@:test-%=%)
 
 requirements: venv ## Update the pinned versions in requirements.txt.
-	for folder in . tests/load/peer tests/system/notes; do (cd $$folder && CUSTOM_COMPILE_COMMAND="make requirements" \
+	for folder in . tests/load/peer tests/system/platform/notes; do (cd $$folder && CUSTOM_COMPILE_COMMAND="make requirements" \
 	  "$(CURDIR)/.venv/bin/pip-compile" --quiet --upgrade --generate-hashes --allow-unsafe --strip-extras \
 	  --no-emit-index-url --no-emit-trusted-host --no-emit-find-links requirements.in) || exit; done

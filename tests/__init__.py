@@ -1,1 +1,6 @@
-"""Tests of the whole system; each folder says what it needs."""
+"""Freehold's tests. docs/contributing/tests.md describes the folders."""
+
+from pathlib import Path
+
+# The repository, or what the installed package has of it.
+ROOT = Path(__file__).resolve().parents[1]

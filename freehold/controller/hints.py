@@ -8,7 +8,7 @@ import click
 
 # The name of this program when the Makefile runs it.
 MAKE = "make"
-# These have no `--name` on the command line. tests/unit/test_cli.py compares each hint with its command.
+# These have no `--name` on the command line. tests/unit/commands/test_cli.py compares each hint with its command.
 ARGUMENTS = frozenset({"action", "host", "image", "secret", "service"})
 
 

@@ -11,7 +11,7 @@ from freehold import paths
 from freehold.controller.state_folders import LAB_INVENTORY
 from freehold.errors import FAILED, UserError
 
-FILE = paths.HOME / "tests/drills/test_drills.py"
+FILE = paths.HOME / "tests/system/drills/test_drills.py"
 PREFIX = "test_"
 
 

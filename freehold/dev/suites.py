@@ -53,14 +53,14 @@ def _upgrade(current: Phase) -> Result:
     for release in RELEASES:  # one after the other, because both use the same clone
         env = {**os.environ, "FREEHOLD_RELEASE": release}
         total += run_checks(
-            [Check(f"upgrade {release}", ["tests/upgrade/run", "--quiet"], env, is_pytest=True)], current
+            [Check(f"upgrade {release}", ["tests/integration/upgrade/run", "--quiet"], env, is_pytest=True)], current
         )
     return total
 
 
 def _valkey(current: Phase) -> Result:
     prerequisites.ensure({"npm": "npm"}, current, LOGS / "prerequisites.log")
-    return _in_lab("valkey", "tests/system", layout="three")(current)
+    return _in_lab("valkey", "tests/system/platform", layout="three")(current)
 
 
 def _alone(name: str, path: str, current: Phase) -> Result:
@@ -68,7 +68,7 @@ def _alone(name: str, path: str, current: Phase) -> Result:
     return run_checks([pytest(name, [path], {**os.environ, PART: name})], current)
 
 
-def _servers(name: str, current: Phase, path: str = "tests/servers") -> Result:
+def _servers(name: str, current: Phase, path: str = "tests/integration/servers") -> Result:
     """Run tests that build their hosts themselves."""
     with testing.lab("test", current) as env:
         return run_checks([pytest(f"part {name}", [path], {**env, PART: name})], current)
@@ -87,93 +87,107 @@ PARTS: dict[str, Part] = {
     "roles": Part("every role, also in check mode and a second time", _roles),
     "tiers": Part(
         "power cuts and firewalls in a lab with a separate host for each job",
-        _in_lab("tiers", "tests/system", "tests/chaos"),
+        _in_lab("tiers", "tests/system/platform", "tests/system/chaos"),
     ),
-    "lab": Part("the lab itself: its hosts, volumes and networks", _in_lab("lab", "tests/lab")),
-    "aws": Part("nine hosts on AWS, built, scaled and removed in a simulator", partial(_alone, "aws", "tests/aws")),
-    "aws-three": Part("the same with three hosts and a controller", partial(_alone, "aws-three", "tests/aws")),
+    "lab": Part("the lab itself: its hosts, volumes and networks", _in_lab("lab", "tests/integration/lab")),
+    "aws": Part(
+        "nine hosts on AWS, built, scaled and removed in a simulator", partial(_alone, "aws", "tests/integration/aws")
+    ),
+    "aws-three": Part(
+        "the same with three hosts and a controller", partial(_alone, "aws-three", "tests/integration/aws")
+    ),
     "aws-host": Part(
         "an instance of the simulator that serves as an app host of the lab",
-        _in_lab("aws-host", "tests/operations"),
+        _in_lab("aws-host", "tests/system/operations"),
     ),
-    "watching": Part("alerts, runbooks, logs, traces and dashboards", _in_lab("watching", "tests/system")),
+    "watching": Part("alerts, runbooks, logs, traces and dashboards", _in_lab("watching", "tests/system/platform")),
     "services": Part(
         "a service of your own, a rollback, images that fail, identity providers that fail",
-        _in_lab("services", "tests/system", "tests/operations"),
+        _in_lab("services", "tests/system/platform", "tests/system/operations"),
     ),
     "needs": Part(
         "a Django application with its own database, queue, bucket and login; external servers; tags",
-        _in_lab("needs", "tests/system", layout="three"),
+        _in_lab("needs", "tests/system/platform", layout="three"),
     ),
     "daily": Part(
         "secrets of a service, one-off commands, schedules during a power cut, deploys from CI",
-        _in_lab("daily", "tests/system", layout="three"),
+        _in_lab("daily", "tests/system/platform", layout="three"),
     ),
-    "tasks": Part("tasks for requests, messages and times", _in_lab("tasks", "tests/system", layout="three")),
-    "access": Part("what services and operators may use", _in_lab("access", "tests/system", layout="three")),
-    "compose": Part("a Compose file, built and deployed twice", _in_lab("compose", "tests/system", layout="three")),
+    "tasks": Part("tasks for requests, messages and times", _in_lab("tasks", "tests/system/platform", layout="three")),
+    "access": Part("what services and operators may use", _in_lab("access", "tests/system/platform", layout="three")),
+    "compose": Part(
+        "a Compose file, built and deployed twice", _in_lab("compose", "tests/system/platform", layout="three")
+    ),
     "volumes": Part(
         "files that stay: backed up, restored, moved, and fetched after a power cut",
-        _in_lab("volumes", "tests/system", layout="three"),
+        _in_lab("volumes", "tests/system/platform", layout="three"),
     ),
     "encryption": Part(
         "keys of services and of the shop, also during a power cut",
-        _in_lab("encryption", "tests/system", layout="three"),
+        _in_lab("encryption", "tests/system/platform", layout="three"),
     ),
     "encryption-rotation": Part(
-        "new keys for services during requests", _in_lab("encryption-rotation", "tests/system", layout="three")
+        "new keys for services during requests", _in_lab("encryption-rotation", "tests/system/platform", layout="three")
     ),
-    "edge": Part("WAF, limits and cache, attacked from the lab", _in_lab("edge", "tests/edge", layout="three")),
+    "edge": Part("WAF, limits and cache, attacked from the lab", _in_lab("edge", "tests/system/edge", layout="three")),
     "edge-network": Part(
         "TLS, TCP ports, DNS and BGP; then all optional parts stop",
-        _in_lab("edge-network", "tests/edge", layout="three"),
+        _in_lab("edge-network", "tests/system/edge", layout="three"),
     ),
-    "receipts": Part("the shop's task that writes receipts", _in_lab("receipts", "tests/system", layout="three")),
-    "tutorial": Part("the commands of the tutorial", _in_lab("tutorial", "tests/system", layout="three")),
-    "empty": Part("a new lab without the sample shop", partial(_servers, "empty", path="tests/lab")),
+    "receipts": Part(
+        "the shop's task that writes receipts", _in_lab("receipts", "tests/system/platform", layout="three")
+    ),
+    "tutorial": Part("the commands of the tutorial", _in_lab("tutorial", "tests/system/platform", layout="three")),
+    "empty": Part("a new lab without the sample shop", partial(_servers, "empty", path="tests/integration/lab")),
     "valkey": Part("Celery and BullMQ with a Valkey of their own, during faults", _valkey),
     "scaling": Part(
-        "replicas and app hosts that follow the load", _in_lab("scaling", "tests/system", "tests/operations")
+        "replicas and app hosts that follow the load",
+        _in_lab("scaling", "tests/system/platform", "tests/system/operations"),
     ),
-    "hosts": Part("app hosts that are added, removed and lost", _in_lab("hosts", "tests/operations")),
+    "hosts": Part("app hosts that are added, removed and lost", _in_lab("hosts", "tests/system/operations")),
     "hosts-replaced": Part(
-        "dead app hosts that the autoscaler replaces", _in_lab("hosts-replaced", "tests/operations")
+        "dead app hosts that the autoscaler replaces", _in_lab("hosts-replaced", "tests/system/operations")
     ),
-    "stores": Part("hosts that are added to and removed from the stores", _in_lab("stores", "tests/operations")),
+    "stores": Part("hosts that are added to and removed from the stores", _in_lab("stores", "tests/system/operations")),
     "buckets": Part(
-        "buckets with quotas, a power cut and a lost disk", _in_lab("buckets", "tests/system", layout="three")
+        "buckets with quotas, a power cut and a lost disk", _in_lab("buckets", "tests/system/platform", layout="three")
     ),
     "backups": Part(
-        "restores to a point in time, and places that fail", _in_lab("backups", "tests/system", layout="three")
+        "restores to a point in time, and places that fail", _in_lab("backups", "tests/system/platform", layout="three")
     ),
     "drills": Part(
-        "a switchover, deploys and restarts during requests", _in_lab("drills", "tests/drills", layout="three")
+        "a switchover, deploys and restarts during requests", _in_lab("drills", "tests/system/drills", layout="three")
     ),
     "drills-hosts": Part(
-        "hosts that are updated or replaced during requests", _in_lab("drills-hosts", "tests/drills", layout="three")
+        "hosts that are updated or replaced during requests",
+        _in_lab("drills-hosts", "tests/system/drills", layout="three"),
     ),
     "crashes": Part(
         "programs that are killed or stay down, and full disks",
-        _in_lab("crashes", "tests/system", "tests/chaos", layout="three"),
+        _in_lab("crashes", "tests/system/platform", "tests/system/chaos", layout="three"),
     ),
     "blackouts": Part(
-        "power cuts of all hosts, and files that were not saved", _in_lab("blackouts", "tests/chaos", layout="three")
+        "power cuts of all hosts, and files that were not saved",
+        _in_lab("blackouts", "tests/system/chaos", layout="three"),
     ),
     "hangs": Part(
-        "programs, disks and networks that hang during orders", _in_lab("hangs", "tests/chaos", layout="three")
+        "programs, disks and networks that hang during orders", _in_lab("hangs", "tests/system/chaos", layout="three")
     ),
-    "overload": Part("orders while all hosts lack CPU time", _in_lab("overload", "tests/chaos", layout="three")),
+    "overload": Part("orders while all hosts lack CPU time", _in_lab("overload", "tests/system/chaos", layout="three")),
     "rotation": Part(
         "certificates that expire, and a new authority, during requests",
-        _in_lab("rotation", "tests/drills", layout="three"),
+        _in_lab("rotation", "tests/system/drills", layout="three"),
     ),
-    "secrets": Part("new passwords and keys during requests", _in_lab("secrets", "tests/drills", layout="three")),
+    "secrets": Part(
+        "new passwords and keys during requests", _in_lab("secrets", "tests/system/drills", layout="three")
+    ),
     "postgres": Part(
         "the next major version of PostgreSQL, and the way back, during orders",
-        _in_lab("postgres", "tests/drills", layout="three"),
+        _in_lab("postgres", "tests/system/drills", layout="three"),
     ),
     "updates": Part(
-        "updates that fail, are interrupted or must not start", _in_lab("updates", "tests/operations", layout="three")
+        "updates that fail, are interrupted or must not start",
+        _in_lab("updates", "tests/system/operations", layout="three"),
     ),
     "recovery": Part(
         "a lost platform, rebuilt on empty servers from its recovery sheet", partial(_servers, "recovery")
@@ -187,8 +201,12 @@ PARTS: dict[str, Part] = {
     ),
     "servers-dns": Part("three servers with a DNS record each, and public certificates", _servers_by_dns),
     "upgrade": Part("a lab of each release, upgraded while it is in use", _upgrade),
-    "package": Part("a lab that `freehold up` builds after `pip install`", partial(_alone, "package", "tests/package")),
-    "idle-stores": Part("stores that start at their first use", partial(_alone, "idle-stores", "tests/package")),
+    "package": Part(
+        "a lab that `freehold up` builds after `pip install`", partial(_alone, "package", "tests/integration/package")
+    ),
+    "idle-stores": Part(
+        "stores that start at their first use", partial(_alone, "idle-stores", "tests/integration/package")
+    ),
     "vm": Part("the edge's roles on a virtual machine with its own kernel", testing.vm),
 }
 

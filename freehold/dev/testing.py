@@ -63,6 +63,16 @@ SHOWN_BY_SYSTEM = {
 OPTIONAL = {"edge_bgp", "edge_cache", "edge_dns", "loki", "openbao", "waf"}
 # The roles whose scenarios `make test` leaves out, and why.
 LEFT_OUT = dict.fromkeys(SHOWN_BY_SYSTEM, "the tier system shows it at work") | dict.fromkeys(OPTIONAL, "optional")
+# The folders of tests/ that the tier `lint` runs. In one process, they would leave a core idle at the end.
+LAB_FREE = {
+    "inventory": ["static/inventory"],
+    "snapshots": ["static/snapshots"],
+    "unit": ["unit", "static/consistency"],
+    "aws": ["integration/aws"],
+    "package": ["integration/package", "static/vagrant", "static/docs"],
+}
+# Those that the tier `system` runs, in this order. `freehold up` runs tests/smoke itself.
+IN_LAB = ["integration/lab", "system/platform", "system/chaos", "system/drills", "system/operations"]
 
 
 def tracked(*patterns: str) -> list[str]:
@@ -98,12 +108,9 @@ def lint(current: Phase) -> Result:
     ]
     checks += [
         Check("alert rules", [promtool, "check", "rules", *map(str, paths.rule_files())]),
-        Check("alert tests", [promtool, "test", "rules", *tracked("tests/alerts/*.yml")]),
+        Check("alert tests", [promtool, "test", "rules", *tracked("tests/static/alerts/*.yml")]),
     ]
-    # In one process, these would leave a core idle at the end.
-    for name, *more in map(str.split, ("inventory", "snapshots", "unit consistency", "aws", "package vagrant docs")):
-        if suites := [f"tests/{one}" for one in (name, *more) if tracked(f"tests/{one}/test_*.py")]:
-            checks.append(pytest(f"pytest {name}", suites))
+    checks += [pytest(f"pytest {name}", [f"tests/{one}" for one in folders]) for name, folders in LAB_FREE.items()]
     with locked(LINTING):
         return run_checks([replace(check, is_patient=True) for check in checks], current)
 
@@ -130,7 +137,7 @@ def server(current: Phase) -> Result:
     with lab("server", current) as env:
         # Tests of other labs, which may run meanwhile, have tighter time limits than an installation.
         patient = {cgroups.SHARES: str(cgroups.HOSTS_CPU_SHARES // 4)}
-        return run_checks([pytest("existing server", ["tests/servers"], env | patient)], current)
+        return run_checks([pytest("existing server", ["tests/integration/servers"], env | patient)], current)
 
 
 def roles(current: Phase, only: str = "", *, everything: bool = False) -> Result:
@@ -234,13 +241,8 @@ def _run_apart(
 
 def system(current: Phase) -> Result:
     """Build a lab from nothing, then cut the power of hosts and deploy while orders arrive."""
-    # `freehold up` runs tests/smoke itself.
-    wanted = ["tests/lab", "tests/system", "tests/chaos", "tests/drills", "tests/operations"]
-    suites = [path for path in wanted if tracked(f"{path}/test_*")]
-    if not suites:
-        return Result()
     limits = {UNTIL: str(_after(SYSTEM_MINUTES)), END: str(_after(END_MINUTES))}
-    return in_whole_lab("pytest system", suites, current, limits)
+    return in_whole_lab("pytest system", [f"tests/{one}" for one in IN_LAB], current, limits)
 
 
 def _after(minutes: float) -> float:
@@ -269,7 +271,7 @@ def in_whole_lab(
 def vm(current: Phase) -> Result:
     """Test the roles of the edge on an emulated machine with its own kernel, which takes nine minutes."""
     prerequisites.ensure(prerequisites.VM, current, LOGS / "prerequisites.log")
-    return run_checks([pytest("pytest vm", ["tests/vm"])], current)
+    return run_checks([pytest("pytest vm", ["tests/integration/vm"])], current)
 
 
 def bench(inventory: str, *options: str) -> int:

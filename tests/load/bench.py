@@ -24,6 +24,7 @@ from freehold.controller.state_folders import LAB_INVENTORY
 from freehold.dev.checks import BUILD
 from freehold.lab import LabError
 from freehold.lab.podman import podman
+from tests import ROOT
 from tests.load import chart, customers, ladder, mix, readme, references, report, vegeta
 from tests.load.ladder import SECONDS
 from tests.load.meter import Json, Meter
@@ -118,7 +119,7 @@ def _capacity(shop: Shop, peer: Peer, level: Json) -> Json:
 
 def _origin(site: sites.Site) -> Json:
     def git(*arguments: str) -> str:
-        return subprocess.check_output(["git", *arguments], text=True, cwd=sites.ROOT).strip()
+        return subprocess.check_output(["git", *arguments], text=True, cwd=ROOT).strip()
 
     model = re.search(r"^model name\s*: (.+)$", Path("/proc/cpuinfo").read_text(), re.MULTILINE)
     return {

@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 import textwrap
 
+from tests import ROOT
 from tests.load import chart, report
 from tests.load.meter import Json
-from tests.support.site import ROOT
 
 README = ROOT / "README.md"
 PICTURE = "docs/bench.svg"

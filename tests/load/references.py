@@ -18,11 +18,12 @@ from pathlib import Path
 from freehold.lab import Lab, cgroups, images
 from freehold.lab.podman import podman
 from freehold.sample.app_image import site_packages
+from tests import ROOT
 from tests.load import mix
 from tests.load.customers import Signer
 from tests.load.vegeta import Server
 from tests.support import ports
-from tests.support.site import PATIENCE_SECONDS, ROOT
+from tests.support.site import PATIENCE_SECONDS
 
 FOLDER = Path(__file__).resolve().parent / "peer"
 # Each part runs as a user of its own.

@@ -6,7 +6,8 @@ import os
 import subprocess
 import sys
 
-from tests.support.site import PATIENCE_SECONDS, ROOT
+from tests import ROOT
+from tests.support.site import PATIENCE_SECONDS
 
 
 def freehold(*words: str, stdin: str = "", seconds: float = PATIENCE_SECONDS) -> str:

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from freehold.controller import playbooks
 from freehold.controller.events import HostRecap
-from tests.support.site import ROOT
+from tests import ROOT
 
 
 def run(services: str, image: str, archive: Path | None = None, /, **variables: object) -> tuple[int, str]:

@@ -7,7 +7,8 @@ from collections.abc import Iterator, Mapping
 
 import yaml
 
-from tests.support.site import ROOT, Site
+from tests import ROOT
+from tests.support.site import Site
 
 ASK = "echo 'show stat' | sudo socat -t 5 - UNIX-CONNECT:/run/haproxy/admin.sock"
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 
-from tests.support.site import ROOT
+from tests import ROOT
 
 FILE = ROOT / "build" / "scale.json"
 

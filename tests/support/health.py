@@ -8,7 +8,8 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from tests.support.site import PATIENCE_SECONDS, ROOT, HostError, Site
+from tests import ROOT
+from tests.support.site import PATIENCE_SECONDS, HostError, Site
 
 PROBE = (ROOT / "freehold/operations/monitoring/probe.py").read_text(encoding="utf-8")
 PAUSE_SECONDS = 4.0

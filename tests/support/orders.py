@@ -29,9 +29,9 @@ from freehold.controller import secrets
 from freehold.lab import cgroups
 from freehold.sample.token import TokenError, trust
 from freehold.sample.token import request as request_token
+from tests import ROOT
 from tests.support.site import MACHINE, HostError, Site
 
-ROOT = Path(__file__).resolve().parent.parent.parent
 ANSWER_SECONDS = 10.0  # one more than the edge tries
 LONGEST_SECONDS = 3 * 3600  # of a load that nothing ends; on a slow machine, an upgrade takes over an hour
 KEEP_ALIVE_SECONDS = 20.0

@@ -6,14 +6,13 @@ import json
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
-from pathlib import Path
 from typing import Any
 
 import yaml
 
 from freehold import paths
+from tests import ROOT
 
-ROOT = Path(__file__).resolve().parent.parent.parent
 BUILT = ROOT / "dashboards" / "build"
 # The type of the data source of logs.
 LOGS = "victoriametrics-logs-datasource"

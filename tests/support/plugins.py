@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import importlib.util
 import sys
-from pathlib import Path
 from types import ModuleType
 
-FOLDER = Path(__file__).resolve().parents[2] / "ansible/plugins"
+from tests import ROOT
+
+FOLDER = ROOT / "ansible/plugins"
 
 
 def load(path: str) -> ModuleType:

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import re
-from pathlib import Path
 
-FOLDER = Path(__file__).resolve().parents[2] / "docs/runbooks"
+from tests import ROOT
+
+FOLDER = ROOT / "docs/runbooks"
 # A block in a step of a list, or code in a sentence. Both can have several lines.
 CODE = re.compile(r"\n((?:\n {7,}.+)+)|`([^`]+)`")
 

@@ -18,7 +18,6 @@ from freehold.controller import playbooks, secrets, ssh
 from freehold.lab import Lab, lab_name
 from freehold.sample.token import request as request_token
 
-ROOT = Path(__file__).resolve().parent.parent.parent
 # Patience for something that is to happen. It costs nothing where that happens, and a busy machine may need it.
 PATIENCE_SECONDS = 300
 SSH_SECONDS = 120

@@ -4,15 +4,16 @@ from __future__ import annotations
 
 import copy
 from collections.abc import Iterator, Mapping
-from pathlib import Path
 from typing import Any
 
 import yaml
 
+from tests import ROOT
+
 # Keys of mappings and indexes of lists.
 Place = tuple[str | int, ...]
 
-ENTRIES: list[dict[str, Any]] = yaml.safe_load((Path(__file__).parents[1] / "inventory/texts.yml").read_bytes())
+ENTRIES: list[dict[str, Any]] = yaml.safe_load((ROOT / "tests/static/inventory/texts.yml").read_bytes())
 MARK = "zq"
 # Each is put at the end of a valid value.
 ENDS = [f"{signs}{MARK}" for signs in ("\n", "\r", " ", '"', "'", "\\", "#", "%", "$")]

@@ -16,7 +16,8 @@ from typing import Any
 from urllib.parse import urlencode
 
 from freehold.controller import playbooks
-from tests.support.site import PATIENCE_SECONDS, ROOT, HostError, Site
+from tests import ROOT
+from tests.support.site import PATIENCE_SECONDS, HostError, Site
 
 PKI = "/etc/freehold/pki"
 Message = dict[str, Any]

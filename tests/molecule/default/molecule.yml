@@ -5,7 +5,8 @@
 # `make test-roles ROLE=etcd`.
 #
 # When all roles are tested, FREEHOLD_SEQUENCE leaves out the steps `check` and `idempotence`, except in
-# `make test-full`. tests/system/test_converge.py then shows for all roles at once that a second run changes nothing.
+# `make test-full`. tests/system/platform/test_converge.py then shows for all roles at once that a second run
+# changes nothing.
 #
 # Without prerun, which asks for a list of all collections: that takes seconds, and nothing here needs it.
 prerun: false

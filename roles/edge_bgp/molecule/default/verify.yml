@@ -1,5 +1,5 @@
 ---
-# tests/edge has a router, and hosts that fail.
+# tests/system/edge has a router, and hosts that fail.
 - name: Verify
   hosts: edge
   become: true

@@ -1,5 +1,5 @@
 ---
-# Sends requests through HAProxy. tests/edge has many more, for a whole platform.
+# Sends requests through HAProxy. tests/system/edge has many more, for a whole platform.
 - name: Verify
   hosts: edge1
   become: true

@@ -1,5 +1,5 @@
 ---
-# No edge host passes the check here, so all count. tests/edge has hosts that fail.
+# No edge host passes the check here, so all count. tests/system/edge has hosts that fail.
 - name: Verify
   hosts: edge2
   become: true

@@ -1,6 +1,6 @@
 ---
-# tests/system/test_dashboards.py checks what Grafana shows. That needs a whole lab with Prometheus, VictoriaLogs,
-# Jaeger and Keycloak.
+# tests/system/platform/test_dashboards.py checks what Grafana shows. That needs a whole lab with Prometheus,
+# VictoriaLogs, Jaeger and Keycloak.
 - name: Verify
   hosts: ops1
   become: true

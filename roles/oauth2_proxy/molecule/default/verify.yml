@@ -1,6 +1,6 @@
 ---
-# Sends requests as the edge does, through the host proxy. tests/system/test_logs.py tests the login of operators and
-# customers.
+# Sends requests as the edge does, through the host proxy. tests/system/platform/test_logs.py tests the login of
+# operators and customers.
 - name: Verify
   hosts: ops1
   become: true

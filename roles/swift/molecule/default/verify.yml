@@ -1,5 +1,5 @@
 ---
-# tests/system/test_buckets.py tests the rest through the edge.
+# tests/system/platform/test_buckets.py tests the rest through the edge.
 - name: Verify
   hosts: data
   gather_facts: false

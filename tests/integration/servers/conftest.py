@@ -1,0 +1,25 @@
+"""Servers as a cloud rents them out."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import pytest
+
+from freehold.lab import Lab, lab_name
+from freehold.lab.hosts import HostSpec
+from tests.integration.servers.provider import Provider, account
+
+
+@pytest.fixture
+def provider() -> Iterator[Provider]:
+    """Return a provider. The controller must not try to reach its private network."""
+    with account(Lab(lab_name())) as found:
+        yield found
+        assert found.private_packets() == 0
+
+
+@pytest.fixture
+def servers(request: pytest.FixtureRequest, provider: Provider) -> list[HostSpec]:
+    """Return servers that Freehold has never seen."""
+    return provider.rent(range(17, 17 + request.param))

@@ -1,0 +1,112 @@
+"""Servers without a virtual IP: a DNS record for each, and one certificate of a public authority for all."""
+
+from __future__ import annotations
+
+import http.client
+import shlex
+import socket
+import ssl
+from contextlib import ExitStack, closing
+from pathlib import Path
+
+import pytest
+import yaml
+
+from freehold.lab import Lab
+from freehold.lab.hosts import HostSpec
+from tests.integration.servers.authority import Authority
+from tests.integration.servers.controller import Controller, commands, order_command
+from tests.integration.servers.provider import Provider
+from tests.support import watch
+
+NAME = "shop.example.com"
+SYSTEM_AUTHORITIES = Path("/etc/ssl/certs/ca-certificates.crt")
+# What a server of a provider has without any help: it resolves public names, and trusts public authorities.
+JOIN_INTERNET = """
+    set -e
+    printf %s {records} | tee -a /etc/hosts /etc/cloud/templates/hosts.debian.tmpl
+    printf %s {root} > /usr/local/share/ca-certificates/root.crt
+    printf %s {api} > /usr/local/share/ca-certificates/api.crt
+    update-ca-certificates
+"""
+RENEW = "sudo touch /var/lib/public-certificate/renew"
+
+
+def records(addresses: list[str]) -> str:
+    return "".join(f"{address} {NAME}\n" for address in addresses)
+
+
+def connect(address: str, authority: Authority) -> http.client.HTTPConnection:
+    """Return a connection that trusts only the public authority, and that does not open itself again."""
+    line = http.client.HTTPConnection(NAME)
+    line.auto_open = 0
+    context = ssl.create_default_context(cadata=authority.root)
+    line.sock = context.wrap_socket(socket.create_connection((address, 443), 30), server_hostname=NAME)
+    return line
+
+
+def serial(address: str, authority: Authority) -> str:
+    with closing(connect(address, authority)) as line:
+        assert isinstance(line.sock, ssl.SSLSocket)
+        return str((line.sock.getpeercert() or {})["serialNumber"])
+
+
+def check_renewal(lab: Lab, addresses: list[str], authority: Authority) -> None:
+    """Show that a renewal on one server reaches all of them, and that open connections stay."""
+    (old,) = {serial(address, authority) for address in addresses}
+    with ExitStack() as stack:
+        lines = [stack.enter_context(closing(connect(address, authority))) for address in addresses]
+        lab.ssh(addresses[-1], RENEW)
+
+        def complaints() -> list[str]:
+            late = [address for address in addresses if serial(address, authority) == old]
+            for line in lines:
+                line.request("GET", "/v1/products")
+                answer = line.getresponse()
+                answer.read()
+                assert (answer.status, answer.will_close) == (200, False)
+            return [f"{address} has the first certificate" for address in late]
+
+        watch.wait_for(complaints, pause=1)
+    assert len({serial(address, authority) for address in addresses}) == 1
+
+
+@pytest.mark.slow("15 minutes", "servers-dns")
+@pytest.mark.parametrize("servers", [3], indirect=True)
+def test_each_server_takes_orders_with_a_public_certificate(
+    provider: Provider, servers: list[HostSpec], tmp_path: Path
+) -> None:
+    lab, addresses = provider.lab, [server.address for server in servers]
+    authority = Authority(lab, NAME, addresses)
+    known = {"records": records(addresses), "root": f"{authority.root}\n", "api": f"{authority.api_certificate}\n"}
+    script = JOIN_INTERNET.format_map({key: shlex.quote(text) for key, text in known.items()})
+    for address in addresses:
+        lab.ssh(address, f"sudo sh -c {shlex.quote(script)}")
+
+    controller = Controller(lab, tmp_path)
+    controller.describe(addresses, f"--domain {NAME} --vip dns")
+    directory = yaml.safe_dump({"haproxy_acme_directory": authority.directory})
+    (controller.inventory / "group_vars/all/authority.yml").write_text(directory)
+    for command in commands("3. Prepare the controller") + commands("4. Check the servers"):
+        controller.run(command)
+
+    # At first, the controller still finds the name at another site. /etc/hosts of this machine stays as it is.
+    names, trusted = tmp_path / "hosts", tmp_path / "trusted.crt"
+    names.write_text(records([authority.address]))
+    trusted.write_text(f"{SYSTEM_AUTHORITIES.read_text(encoding='utf-8')}\n{authority.root}\n")
+    controller.environment |= {"LD_PRELOAD": "libnss_wrapper.so", "NSS_WRAPPER_HOSTS": str(names)}
+    controller.environment |= dict.fromkeys(("SSL_CERT_FILE", "CURL_CA_BUNDLE"), str(trusted))
+    (install,) = commands("5. Install")
+    refusal = " ".join(controller.run(f"! {install} 2>&1").split())
+    assert f"{NAME} leads to {authority.address}, but the edge is at {', '.join(addresses)}." in refusal
+
+    names.write_text(records(addresses))
+    order = order_command(controller.run(install))
+    assert "--cacert" not in order
+    watch.wait_for(controller.problems)
+    for address in addresses:
+        assert controller.run(f"{order} --resolve {NAME}:443:{address}") == "202"
+    assert authority.issued() == 1
+    check_renewal(lab, addresses, authority)
+    assert authority.issued() == 2
+    watch.wait_for(controller.problems)

@@ -1,0 +1,115 @@
+---
+# Tests over hours and days. Their steps are longer than those of hosts.yml, otherwise they would take minutes.
+rule_files: [../../../roles/prometheus/files/rules/hosts.yml]
+evaluation_interval: 5m
+tests:
+  - name: "HostMemoryFillsSoon: more than half is in use, and more each minute"
+    interval: 1m
+    input_series:
+      - {series: 'host_memory_bytes{instance="data1", zone="a"}', values: '500+2x200'}
+      - {series: 'host_memory_limit_bytes{instance="data1", zone="a"}', values: '1000x200'}
+    alert_rule_test:
+      - eval_time: 100m
+        alertname: HostMemoryFillsSoon
+        exp_alerts:
+          - exp_labels:
+              instance: "data1"
+              severity: "critical"
+              zone: "a"
+            exp_annotations:
+              dashboard: "/d/freehold-capacity?var-host=data1"
+              runbook: "docs/runbooks/HostMemoryFillsSoon.md"
+              summary: "data1: the memory will be full within 4 hours (forecast: -180B free)."
+  - name: "HostMemoryFillsSoon: grows as fast, but less than half is in use"
+    interval: 1m
+    input_series:
+      - {series: 'host_memory_bytes{instance="data1", zone="a"}', values: '100+2x200'}
+      - {series: 'host_memory_limit_bytes{instance="data1", zone="a"}', values: '1000x200'}
+    alert_rule_test:
+      - eval_time: 100m
+        alertname: HostMemoryFillsSoon
+        exp_alerts: []
+  - name: "HostMemoryFillsSoon: a host that has just started"
+    interval: 1m
+    input_series:
+      - {series: 'host_memory_bytes{instance="data1", zone="a"}', values: '500+8x40 820x200'}
+      - {series: 'host_memory_limit_bytes{instance="data1", zone="a"}', values: '1000x200'}
+    alert_rule_test:
+      - eval_time: 50m
+        alertname: HostMemoryFillsSoon
+        exp_alerts: []
+  - name: "HostMemoryFillsSoon: grows for an hour, then shrinks"
+    interval: 1m
+    input_series:
+      - {series: 'host_memory_bytes{instance="data1", zone="a"}', values: '600+1x60 600x60'}
+      - {series: 'host_memory_limit_bytes{instance="data1", zone="a"}', values: '1000x200'}
+    alert_rule_test:
+      - eval_time: 100m
+        alertname: HostMemoryFillsSoon
+        exp_alerts: []
+  - name: "HostMemoryFillsInDays: grows from day to day"
+    interval: 1m
+    input_series:
+      - {series: 'host_memory_bytes{instance="data1", zone="a"}', values: '60000+10x1600'}
+      - {series: 'host_memory_limit_bytes{instance="data1", zone="a"}', values: '100000x1600'}
+    alert_rule_test:
+      - eval_time: 1500m
+        alertname: HostMemoryFillsInDays
+        exp_alerts:
+          - exp_labels:
+              instance: "data1"
+              severity: "warning"
+              zone: "a"
+            exp_annotations:
+              dashboard: "/d/freehold-capacity?var-host=data1"
+              runbook: "docs/runbooks/HostMemoryFillsInDays.md"
+              summary: "data1: the memory will be full within 3 days (forecast: -17.77kiB free)."
+  - name: "HostMemoryFillsInDays: the same as yesterday"
+    interval: 1m
+    input_series:
+      - {series: 'host_memory_bytes{instance="data1", zone="a"}', values: '60000x1600'}
+      - {series: 'host_memory_limit_bytes{instance="data1", zone="a"}', values: '100000x1600'}
+    alert_rule_test:
+      - eval_time: 1500m
+        alertname: HostMemoryFillsInDays
+        exp_alerts: []
+  - name: "HostMemoryFillsInDays: a host that started half a day ago"
+    interval: 1m
+    input_series:
+      - {series: 'host_memory_bytes{instance="data1", zone="a"}', values: '60000+20x1600'}
+      - {series: 'host_memory_limit_bytes{instance="data1", zone="a"}', values: '100000x1600'}
+    alert_rule_test:
+      - eval_time: 720m
+        alertname: HostMemoryFillsInDays
+        exp_alerts: []
+  - name: "CertificateNotReloaded: one of two ports still uses the previous certificate"
+    interval: 1m
+    input_series:
+      - series: 'host_certificate_not_after_timestamp_seconds{certificate="patroni", instance="data1", zone="a"}'
+        values: '2592000x10 7776000x100'
+      - series: 'host_certificate_served_not_after_timestamp_seconds{certificate="patroni", instance="data1", port="8008", zone="a"}'
+        values: '2592000x200'
+      - series: 'host_certificate_served_not_after_timestamp_seconds{certificate="patroni", instance="data1", port="5432", zone="a"}'
+        values: '2592000x20 7776000x100'
+      - series: 'host_certificate_not_after_timestamp_seconds{certificate="patroni", instance="data2", zone="b"}'
+        values: '2592000x200'
+      - series: 'host_certificate_served_not_after_timestamp_seconds{certificate="patroni", instance="data2", port="8008", zone="b"}'
+        values: '2592000x200'
+    alert_rule_test:
+      # The file is new from the eleventh minute on.
+      - {eval_time: 40m, alertname: CertificateNotReloaded, exp_alerts: []}
+      - eval_time: 1h
+        alertname: CertificateNotReloaded
+        exp_alerts:
+          - exp_labels: {certificate: "patroni", instance: "data1", port: "8008", severity: "warning", zone: "a"}
+            exp_annotations:
+              dashboard: "/d/freehold-hosts?var-host=data1"
+              runbook: "docs/runbooks/CertificateNotReloaded.md"
+              summary: "data1: port 8008 still uses an old certificate (patroni). It expires in 29d 23h 0m 0s."
+  - name: "CertificateNotReloaded: a service that the host no longer runs has no port"
+    interval: 1m
+    input_series:
+      - series: 'host_certificate_not_after_timestamp_seconds{certificate="valkey", instance="data1", zone="a"}'
+        values: '2592000x200'
+    alert_rule_test:
+      - {eval_time: 2h, alertname: CertificateNotReloaded, exp_alerts: []}

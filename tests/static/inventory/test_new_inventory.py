@@ -1,0 +1,98 @@
+"""What `freehold init --hosts` chooses for a new inventory, as Ansible reads it."""
+
+from __future__ import annotations
+
+from ipaddress import IPv4Network
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+
+from freehold import paths
+from freehold.controller import playbooks
+from freehold.operations.init import new_inventory
+from freehold.operations.init.new_inventory import Wishes
+from tests.static.inventory.conftest import run_playbook, variables
+
+NAME, VIP = "production", "10.1.0.30"
+SERVERS = ["10.1.0.2", "10.1.0.3", "10.1.0.4"]
+OWN = [f"{address}/32" for address in SERVERS]
+
+
+def report(address: str) -> dict[str, Any]:
+    """Return what a server in a private network answers."""
+    return {
+        "ansible_facts": {"ansible_memtotal_mb": 4096, "ansible_dns": {"nameservers": ["10.1.0.1"]}},
+        "survey": {
+            "networks": [f"{address}/24"],
+            "cpus": 2,
+            "disks": {"/var/lib": {"free_mb": 40960}},
+            "login": {"address": "203.0.113.10"},
+        },
+    }
+
+
+@pytest.fixture
+def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """Return where the inventory will be, in a project of its own."""
+    (tmp_path / "inventories").mkdir()
+    (tmp_path / "ansible.cfg").write_text("[defaults]\n", encoding="utf-8")
+    monkeypatch.setenv(paths.VARIABLE, str(tmp_path))
+    monkeypatch.setenv("ANSIBLE_VAULT_PASSWORD_FILE", str(tmp_path / "password"))
+    monkeypatch.setattr(new_inventory, "survey", lambda hosts, _: list(map(report, hosts)))
+    return tmp_path / "inventories" / NAME
+
+
+def create(vip: str = VIP, claim: str = "", *, sample_shop: bool = True) -> None:
+    new_inventory.create(Wishes(NAME, SERVERS, "root", "example.com", vip, claim, "none", sample_shop=sample_shop))
+
+
+def read(*names: str) -> dict[str, Any]:
+    return dict(next(iter(playbooks.variables(NAME, "all[0]", *names).values())))
+
+
+@pytest.mark.parametrize("sample_shop", [True, False])
+def test_strangers_can_sign_up_only_for_the_shop(folder: Path, sample_shop: bool) -> None:
+    create(sample_shop=sample_shop)
+    written = yaml.safe_load((folder / "group_vars/all/main.yml").read_text(encoding="utf-8"))
+    assert {name: value for name, value in written.items() if name.startswith("keycloak_")} == {
+        "keycloak_sign_up": sample_shop,
+        "keycloak_operators_second_factor": True,
+        "keycloak_own_audiences": True,
+    }
+
+
+@pytest.mark.usefixtures("folder")
+@pytest.mark.parametrize(("vip", "claim"), [(VIP, ""), ("203.0.113.20", "hetzner"), ("dns", "")])
+def test_only_the_servers_reach_internal_ports(vip: str, claim: str) -> None:
+    """Other machines in their private network do not. An edge host may send from the virtual IP that it holds."""
+    create(vip, claim)
+    assert read("topology_tier_networks")["topology_tier_networks"] == {
+        "edge": OWN if vip == "dns" else [*OWN, f"{vip}/32"],
+        "app": OWN,
+        "data": OWN,
+        "ops": OWN[:2],
+        "replica": [],
+        "shard": [],
+        "broker": [],
+    }
+
+
+def test_a_further_server_needs_only_its_line_in_the_list_of_hosts(folder: Path, tmp_path: Path) -> None:
+    create()
+    file = folder / "hosts.yml"
+    hosts = yaml.safe_load(file.read_text(encoding="utf-8"))
+    added = {"app": "10.1.0.5", "replica": "10.1.0.6", "standby": "10.2.0.7"}
+    for group, address in added.items():
+        server = {"zone": "a", "address": address, "memory_mb": 4096, "cpus": 2}
+        hosts["all"]["children"].setdefault(group, {})["hosts"] = {f"{group}1": server}
+    file.write_text(yaml.safe_dump(hosts), encoding="utf-8")
+    networks = read("topology_tier_networks")["topology_tier_networks"]
+    assert set(networks["app"]) == {*OWN, "10.1.0.5/32", "10.2.0.7/32"}
+    assert networks["replica"] == ["10.1.0.6/32"]
+    assert all(IPv4Network(one).num_addresses == 1 for tier in networks.values() for one in tier)
+    given = tmp_path / "given.yml"
+    given.write_text(yaml.safe_dump(variables(tmp_path / "state")), encoding="utf-8")
+    validate = playbooks.playbook("validate")
+    assert run_playbook(validate, folder, "-e", f"@{given}", "--limit", "node1,replica1") == (0, {})

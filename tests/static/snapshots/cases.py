@@ -1,0 +1,39 @@
+"""The inventories that have a snapshot."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+
+from tests import ROOT
+
+HERE = Path(__file__).resolve().parent
+SHIPPED, OWN = ROOT / "inventories", HERE / "inventories"
+RELEASED = ROOT / "tests/static/inventory/released/inventories"
+
+
+@dataclass(frozen=True)
+class Case:
+    """An inventory. Its snapshot has only the differences from that of `base`."""
+
+    inventory: Path
+    base: str
+    layout: str = ""
+    has_downloads: bool = True  # whether the controller has the optional programs, such as Grafana
+
+
+CASES = {
+    "lab-three": Case(SHIPPED / "lab", ""),
+    "lab-one": Case(SHIPPED / "lab", "lab-three", layout="one"),
+    "lab-nine": Case(SHIPPED / "lab", "lab-three", layout="nine"),
+    "example": Case(SHIPPED / "example", "lab-three"),
+    "vagrant": Case(SHIPPED / "vagrant", "lab-nine"),
+    "aws": Case(SHIPPED / "aws", "lab-nine"),
+    "aws-three": Case(SHIPPED / "aws-three", "example"),
+    "released-lab": Case(RELEASED / "lab", "lab-nine"),
+    "released-example": Case(RELEASED / "example", "released-lab"),
+    "released-vagrant": Case(RELEASED / "vagrant", "released-lab"),
+    "released-aws": Case(RELEASED / "aws", "released-lab"),
+    "everything": Case(OWN / "everything", "lab-three"),
+    "no-vip": Case(OWN / "no-vip", "lab-one", has_downloads=False),
+}

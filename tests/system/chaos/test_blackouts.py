@@ -1,0 +1,91 @@
+"""All hosts lose their power at once. Only what is on their disks is left, and the platform must start from that."""
+
+from __future__ import annotations
+
+import shlex
+import time
+import uuid
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+from pathlib import Path
+from urllib.parse import quote
+
+import pytest
+
+from tests.support import faults, health, ledger, logs, watch
+from tests.support.orders import Load
+from tests.support.site import PATIENCE_SECONDS, Site
+from tests.system.chaos.conftest import SKUS
+
+RATE, CALM_SECONDS = 10, 10
+# For how long the power returns between the cuts.
+FLICKER_SECONDS = (5, 15, 25, 35, 45)
+
+pytestmark = pytest.mark.slow("five minutes", "blackouts")
+
+
+def cut_all(site: Site) -> None:
+    """Cut the power of all hosts."""
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(site.lab.power_cut, site.addresses))
+
+
+def start_all(site: Site) -> None:
+    """Return when all hosts answer SSH."""
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(site.lab.power_on, site.addresses))
+
+
+def unready_units(site: Site) -> list[str]:
+    """Return the programs that have failed, or that systemd keeps starting."""
+    command = "systemctl list-units --type=service --state=failed,auto-restart --no-legend --plain"
+    return [f"{host}: {units}" for host, units in site.ask_all(site.addresses, command).items() if units]
+
+
+def wait_until_back(site: Site) -> None:
+    """Wait for the stores, for everything that is monitored, and for new log lines of all hosts."""
+    print(f"the stores are whole after {health.wait_until_whole(site):.0f} s")
+    watch.wait_for(lambda: unready_units(site))
+    watch.wait_for(lambda: [str(one["metric"]) for one in watch.query(site, "up == 0")])
+    token = uuid.uuid4().hex
+    faults.insist(site, site.addresses, f"logger {token}")
+    watch.wait_for(lambda: [host for host in site.addresses if not logs.lines(site, f'host:{host} "{token}"')])
+
+
+@pytest.mark.usefixtures("shelves")
+@pytest.mark.parametrize("store", ["postgres", "rabbitmq"])
+def test_no_accepted_order_is_lost(site: Site, store: str) -> None:
+    """Without workers, only the brokers have the orders."""
+    load = Load(site, SKUS, rate=RATE, name=f"blackout-{store}")
+    with ExitStack() as stack:
+        if store == "rabbitmq":
+            stack.enter_context(faults.stopped(site, site.groups["app"], "freehold-replicas svc-orders-worker@1"))
+        with load.running():
+            time.sleep(CALM_SECONDS)
+            cut_all(site)
+            start_all(site)
+    wait_until_back(site)
+    assert load.accepted
+    assert ledger.check(site, load.accepted).faults == []
+    later = Load(site, SKUS, rate=RATE, name=f"after-blackout-{store}")
+    with later.running():
+        time.sleep(CALM_SECONDS)
+    assert not later.failed, later.complaint()
+    assert ledger.check(site, later.accepted).faults == []
+
+
+def test_no_confirmed_message_is_lost(site: Site) -> None:
+    """Neither from a long queue, nor from one that is seconds old. The power fails again while the stores recover."""
+    host = site.groups["rabbitmq"][0]
+    url = f"amqps://admin:{quote(site.secret('rabbitmq_admin_password'), safe='')}@{site.addresses[host]}/orders"
+    source = Path(__file__).with_name("queue_client.py").read_text(encoding="utf-8")
+    client = f"SSL_CERT_FILE={watch.PKI}/ca.crt python3 -c {shlex.quote(source)}"
+    confirmed = site.ask(host, f"{client} fill", url, PATIENCE_SECONDS)
+    cut_all(site)
+    for seconds in FLICKER_SECONDS:
+        start_all(site)
+        time.sleep(seconds)
+        cut_all(site)
+    start_all(site)
+    wait_until_back(site)
+    assert site.ask(host, f"{client} empty", url, PATIENCE_SECONDS) == confirmed

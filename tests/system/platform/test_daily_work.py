@@ -1,0 +1,242 @@
+"""An ordinary image gets secrets, one-off commands, schedules, and deploys from CI."""
+
+from __future__ import annotations
+
+import json
+import shlex
+import shutil
+import subprocess
+import sys
+import time
+import uuid
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+
+from freehold.controller.vault import Vault
+from freehold.service_data.secret_versions import VARIABLE
+from tests import ROOT
+from tests.support import health, images, logs, people, watch
+from tests.support.commands import freehold
+from tests.support.needs import asked, converge, eventually, inside, variables_file
+from tests.support.site import Site
+
+pytestmark = pytest.mark.slow("twenty minutes", "daily")
+
+NAME, NIGHTLY, SECONDS = "desk", "nightly", 900
+ODD = """ {{ 7 * 6 }} $HOME %h "a" 'b' \\n #é """
+KEY = "-----BEGIN-----\nabc\n-----END-----\n"
+CONNECT = "import os, psycopg, time; c = psycopg.connect(os.environ['DATABASE_URL'], autocommit=True)"
+SERVE = "mkdir /srv/desk && printf Hello >/srv/desk/index.html && exec python3 -m http.server 80 --directory /srv"
+# What confines a container, as its own process sees it.
+CONFINEMENT = (
+    "grep -E '^(Cap|NoNewPrivs|Seccomp:|Groups|Uid)' /proc/1/status; cat /proc/self/gid_map; "
+    "awk '{print $2, substr($4, 1, 2)}' /proc/mounts | sort"
+)
+RARELY = "0 0 29 2 *"
+
+
+def sql(statement: str, then: str = "") -> list[str]:
+    return ["python3", "-c", f"{CONNECT}; r = c.execute({statement!r}); {then}"]
+
+
+def write(site: Site, *entries: dict[str, object]) -> None:
+    added = {"services": "{{ topology_order_services + daily }}", "daily": entries}
+    variables_file(site).write_text(json.dumps(added), encoding="utf-8")
+
+
+def entries(site: Site) -> tuple[dict[str, object], dict[str, object]]:
+    image = {"image": NAME, "archive": str(site.lab.state / "artifacts/orders.tar"), "memory_mb": 64}
+    tables = "CREATE TABLE IF NOT EXISTS runs (name text, at timestamptz DEFAULT now())"
+    web: dict[str, object] = {
+        **image,
+        "name": NAME,
+        "port": 80,
+        "drain_seconds": 1,
+        "entrypoint": ["env", "ENTERED=yes"],
+        "command": ["sh", "-c", SERVE],
+        "writable": ["/srv", "/var/lib/dpkg"],
+        "routes": [{"path": "/desk/"}],
+        "needs": {"postgres": {}},
+        "aliases": {"postgres": ["db"]},
+        "settings": {"PGUSER": "{needs.postgres.user}", "PGPASSWORD": "{needs.postgres.password}"},
+        "pre_deploy": sql(tables),
+    }
+    schedules = [
+        {"name": "tick", "cron": "* * * * *", "command": sql("INSERT INTO runs VALUES ('tick')", "print('ticked')")},
+        {"name": "long", "cron": "* * * * *", "command": sql("INSERT INTO runs VALUES ('long')", "time.sleep(70)")},
+        {"name": "hangs", "cron": RARELY, "command": ["sleep", "600"], "timeout_seconds": 3},
+        {"name": "picky", "cron": RARELY, "command": sql("TABLE mood"), "retries": 1, "timezone": "Asia/Tokyo"},
+    ]
+    only = {"name": NIGHTLY, "replicas": 0, "drain_seconds": 1, "needs": {"postgres": {"name": NAME}}}
+    return web, {**image, **only, "schedules": schedules}
+
+
+@pytest.fixture(scope="module", autouse=True)
+def services(site: Site) -> Iterator[None]:
+    write(site, *entries(site))
+    try:
+        freehold("secrets", "set", NAME, "API_KEY", "--later", stdin=f"{ODD}\n")
+        freehold("secrets", "set", NAME, "SIGNING_KEY", stdin=KEY, seconds=SECONDS)
+        site.sql("TRUNCATE runs; DROP TABLE IF EXISTS mood", NAME)
+        yield
+    finally:
+        variables_file(site).unlink(missing_ok=True)
+        Vault(site.inventory).change({VARIABLE: None})
+
+
+def outcome(site: Site, command: str, *words: str) -> subprocess.CompletedProcess[str]:
+    line = [sys.executable, "-m", "freehold", command, f"--inventory={site.inventory}", *words]
+    return subprocess.run(line, input="", capture_output=True, text=True, check=False, cwd=ROOT, timeout=SECONDS)
+
+
+def minutes(site: Site, name: str) -> list[int]:
+    """Return the minute in which each run of a schedule began."""
+    rows = site.sql("SELECT name, floor(extract(epoch FROM at) / 60) FROM runs ORDER BY at", NAME)
+    return [int(minute) for schedule, minute in rows if schedule == name]
+
+
+def test_an_image_keeps_its_port_folders_and_names(site: Site) -> None:
+    with people.browser(site) as client:
+        eventually(client, "/desk/", "Hello")
+    assert inside(site, NAME, "print(b'ENTERED=yes' in open('/proc/1/environ', 'rb').read())") == "True"
+    assert "status" in inside(site, NAME, "open('/var/lib/dpkg/new', 'w'); print(os.listdir('/var/lib/dpkg'))")
+    assert inside(site, NAME, "import psycopg; print(psycopg.connect(host='db').info.dbname)") == NAME
+
+
+def test_a_secret_arrives_as_written_and_only_at_its_service(site: Site) -> None:
+    read = "print([os.environ['API_KEY'], *(open(f'/run/secrets/{n}_KEY').read() for n in ('API', 'SIGNING'))])"
+    assert inside(site, NAME, read) == str([ODD, ODD, KEY])
+    other = freehold("run", NIGHTLY, "--", "sh", "-c", "env; ls /run/secrets")
+    assert "DATABASE_URL" in other
+    assert "API_KEY" not in other
+    assert "so does its `needs`" in outcome(site, "secrets", "rotate", NAME, "DATABASE_URL", "--later").stderr
+    assert "DATABASE_URL" not in freehold("secrets", "list")
+    assert freehold("secrets", "show", NAME, "SIGNING_KEY") == KEY
+
+    def missing() -> list[str]:
+        found = [
+            logs.lines(site, f'"{event} service={NAME} secret=SIGNING_KEY version=1"')
+            for event in ("delivered", "shown")
+        ]
+        delivered, shown = ({line.labels["host"] for line in lines} for lines in found)
+        return [] if delivered == set(site.groups["app"]) and shown else [str(found)]
+
+    watch.wait_for(missing)
+
+
+def test_a_command_is_the_owner_and_confined_like_a_replica(site: Site) -> None:
+    assert freehold("run", NAME, "--", *sql("SELECT user", "print(*r.fetchone())")) == f"{NAME}_owner\n"
+    assert freehold("run", NAME, "--", "sh", "-c", 'cat; printf %s "$ENTERED$0"', ODD, stdin="in") == f"inyes{ODD}"
+    assert outcome(site, "run", NAME, "--", "sh", "-c", "exit 7").returncode == 7
+    with ThreadPoolExecutor() as pool:
+        words = (NAME, "--", "sh", "-c", f"sleep 5; {CONFINEMENT}")
+        first, second, replica = pool.map(lambda command: freehold(command, *words), ("run", "run", "shell"))
+    assert first == second == replica
+
+
+def test_a_failed_schedule_is_retried_and_reported_until_it_works(site: Site) -> None:
+    def reported(*names: str) -> None:
+        def others() -> list[str]:
+            failed = {one["metric"]["schedule"] for one in watch.query(site, "freehold_schedule_failed == 1")}
+            return sorted(failed & {"picky", "hangs"} ^ set(names))
+
+        watch.wait_for(others)
+
+    failed = outcome(site, "run", NIGHTLY, "--schedule=picky")
+    assert (failed.returncode, failed.stderr.count("failed with status 1")) == (1, 2), failed.stderr
+    assert "timed out" in outcome(site, "run", NIGHTLY, "--schedule=hangs").stderr
+    assert "hangs" not in str(site.ask_all(site.groups["app"], "sudo podman ps --all"))
+    assert "its schedule picky has failed" in outcome(site, "status", NIGHTLY).stdout
+    reported("picky", "hangs")
+    freehold("run", NIGHTLY, "--", *sql("CREATE TABLE mood ()"))
+    freehold("run", NIGHTLY, "--schedule=picky")
+    reported("hangs")
+
+
+def test_a_new_secret_fails_no_request(site: Site) -> None:
+    """The page that users open becomes the health check meanwhile."""
+    web, nightly = entries(site)
+    write(site, web | {"health": "/desk/"}, nightly)
+    value = uuid.uuid4().hex
+    freehold("secrets", "unset", NAME, "SIGNING_KEY", "--later")
+    with asked(site, "GET", "/desk/", "Hello") as answers:
+        freehold("secrets", "set", NAME, "API_KEY", stdin=value, seconds=SECONDS)
+    print(f"new secret: {sum(not one.is_right for one in answers)} of {len(answers)} requests failed")
+    assert {one.is_right for one in answers} == {True}
+    said = site.ask_all(site.groups["app"], f"sudo podman exec {NAME}-1 printenv API_KEY")
+    assert set(said.values()) == {f"{value}\n"}
+    assert "SIGNING_KEY" not in inside(site, NAME, "print(os.listdir('/run/secrets'))")
+
+
+def test_a_deploy_key_deploys_its_service_and_does_nothing_else(site: Site, tmp_path: Path) -> None:
+    if not (server := shutil.which("sshd")):
+        pytest.skip("this machine has no SSH server")
+    Path("/run/sshd").mkdir(exist_ok=True)
+    for key in ("ci", "host"):
+        subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", tmp_path / key], check=True)
+    (tmp_path / "keys").write_text(freehold("deploy-key", NAME, f"{tmp_path}/ci.pub"), encoding="utf-8")
+    # The server talks over a pipe, and opens no port.
+    serve = [server, "-i", "-f/dev/null", f"-h{tmp_path}/host", f"-oAuthorizedKeysFile={tmp_path}/keys"]
+    ssh = ["ssh", "-Fnone", f"-i{tmp_path}/ci", f"-oProxyCommand={shlex.join(serve)} -oStrictModes=no"]
+    ssh += ["-oBatchMode=yes", "-oStrictHostKeyChecking=accept-new", f"-oUserKnownHostsFile={tmp_path}/known", "me"]
+    for command, sent, message in (
+        ("id", "", "can only deploy"),
+        ("deploy orders-api", "", "can only deploy"),
+        ("deploy", "", "No image arrived"),
+        ("deploy", "text", "podman save"),
+    ):
+        done = subprocess.run([*ssh, command], input=sent, capture_output=True, text=True, check=False)
+        assert done.returncode
+        assert message in done.stderr
+    digest = images.variant(site.lab.state / "artifacts/orders.tar", tmp_path / "new.tar", uuid.uuid4().hex)
+    with (tmp_path / "new.tar").open("rb") as archive:
+        subprocess.run([*ssh, "deploy"], stdin=archive, check=True, timeout=SECONDS)
+    last = json.loads(freehold("history", NAME, "--json"))[NAME]["changes"][-1]
+    assert (last["image"], last["by"]) == (f"{NAME}@{digest}", "deploy-key")
+    assert digest in site.ask(site.groups["app"][-1], f"sudo cat /etc/freehold/services/{NAME}/user.json")
+
+
+def test_a_schedule_runs_once_each_time_and_never_next_to_itself(site: Site) -> None:
+    watch.wait_for(lambda: [] if len(minutes(site, "long")) > 1 else ["the second run has not begun"])
+    # Like timers that fire late.
+    site.ask_all(site.groups["app"], f"sudo systemctl start --wait svc-{NIGHTLY}.tick svc-{NIGHTLY}.picky")
+    assert "not one of its times" in site.ask(site.groups["app"][0], f"sudo journalctl -I -u svc-{NIGHTLY}.picky")
+    for name, step in (("tick", 1), ("long", 2)):
+        found = minutes(site, name)
+        assert found == list(range(found[0], found[-1] + 1, step))
+    assert "ticked" in freehold("logs", f"{NIGHTLY}.tick")
+    assert logs.lines(site, f"service:={NIGHTLY} ticked")
+
+
+def test_another_host_takes_over_after_a_power_cut_during_a_run(site: Site) -> None:
+    busy: list[str] = []
+
+    def nobody() -> list[str]:
+        running = site.ask_all(site.groups["app"], "sudo podman ps --format '{{.Names}}'")
+        busy.extend(host for host, names in running.items() if f"{NIGHTLY}.long" in str(names))
+        return [] if busy else ["no host runs it"]
+
+    watch.wait_for(nobody)
+    site.lab.power_cut(busy[0])
+    cut = time.time() // 60
+    try:
+        time.sleep(45)  # until PostgreSQL has a primary
+        watch.wait_for(lambda: [name for name in ("tick", "long") if minutes(site, name)[-1] <= cut])
+    finally:
+        site.lab.power_on(busy[0])
+    health.wait_until_whole(site)
+    ticks = minutes(site, "tick")
+    assert len(ticks) == len(set(ticks))
+    assert f"svc-{NIGHTLY}.tick" in site.ask(busy[0], "systemctl list-timers")
+    assert converge() == set()
+
+
+def test_schedules_leave_with_their_service(site: Site) -> None:
+    variables_file(site).unlink()
+    converge()
+    left = "systemctl list-units --all --type=service,timer; sudo podman ps --all; find /etc/systemd/system"
+    for host in site.groups["app"]:
+        assert f"{NIGHTLY}." not in site.ask(host, left)
