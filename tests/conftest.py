@@ -32,9 +32,9 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Skip slow tests and name the part of `make test-full` that runs them; in such a part, run only its slow ones."""
-    if part := os.environ.get("FREEHOLD_PART"):
-        chosen = {item: (mark := item.get_closest_marker("slow")) and mark.args[1] == part for item in items}
+    """Skip slow tests and name their topic of `make test-full`. In a topic, run only its slow tests."""
+    if topic := os.environ.get("FREEHOLD_PART"):
+        chosen = {item: (mark := item.get_closest_marker("slow")) and mark.args[1] == topic for item in items}
         config.hook.pytest_deselected(items=[item for item in items if not chosen[item]])
         items[:] = [item for item in items if chosen[item]]
     elif not os.environ.get("FREEHOLD_FULL"):

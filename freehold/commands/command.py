@@ -61,7 +61,7 @@ class Command(RichCommand):
         """Return the help. Below the options it describes names that have a description, and has the example."""
         program = ctx.parent.command_path if ctx.parent else "freehold"
         names = [one.type.described() for one in self.described if isinstance(one.type, OneOf | SomeOf)]
-        lines = [f"{name}: {text}" for described in names for name, text in described.items()]
+        lines = [f"{name}: {text}" for described in names for name, text in described.items() if text]
         self.epilog = "\n\n".join([*lines, f"Example: {self.example(program)}"])
         return super().get_help(ctx)
 

@@ -3,23 +3,25 @@
 from __future__ import annotations
 
 import re
+import time
 import xml.etree.ElementTree as ET
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Self
 
 from freehold import paths
-from freehold.controller.progress import CommandError, Phase, console, notes
+from freehold.controller import prerequisites
+from freehold.controller.progress import CommandError, Phase, console, notes, phase
+from freehold.dev.suites import SUITE_OF
 from tests.support.deadline import TOO_SLOW
 
 BUILD = paths.HOME / "build"
 LOGS = BUILD / "log"
 FATAL = re.compile(r"^ *fatal: ", re.MULTILINE)
-# The end of the reason of a test that belongs to a longer suite.
-SUITE = re.compile(r"make test-full PART=([\w-]+)$")
+# The end of the reason of a test that belongs to a topic of the longer tests.
+TOPIC = re.compile(r"make test-full PART=([\w-]+)$")
 COMPLAINT = 600  # characters of what a test that failed says
 
 
@@ -32,12 +34,14 @@ class Result:
     skipped: list[tuple[str, str]] = field(default_factory=list)
     complaints: list[tuple[str, str]] = field(default_factory=list)  # of tests that failed
 
-    def __iadd__(self, other: Result) -> Self:
-        """Add the counts of another result."""
-        self.passed, self.failed = self.passed + other.passed, self.failed + other.failed
-        self.skipped += other.skipped
-        self.complaints += other.complaints
-        return self
+    def __add__(self, other: Result) -> Result:
+        """Return the sum of both."""
+        passed, failed = self.passed + other.passed, self.failed + other.failed
+        return Result(passed, failed, self.skipped + other.skipped, self.complaints + other.complaints)
+
+    def __str__(self) -> str:
+        """Return the counts."""
+        return f"{self.passed} passed, {self.failed} failed, {len(self.skipped)} skipped"
 
 
 @dataclass
@@ -65,7 +69,8 @@ class Check:
         try:
             current.run(command, log, env=self.env, cwd=paths.HOME / self.cwd)
         except CommandError as error:
-            failed = _cause(log.read_text(errors="replace")) or "It said nothing."
+            output = log.read_text(errors="replace")
+            failed = _failed_task(output) or output[-COMPLAINT:] or "It said nothing."
             notes.print(f"--- {self.name}\n{error}", markup=False)
         current.step(self.name)
         if self.is_pytest and report.exists():
@@ -73,14 +78,14 @@ class Check:
         return Result(failed=1, complaints=[(self.name, failed)]) if failed else Result(passed=1)
 
 
-def pytest(name: str, suites: Iterable[str], env: dict[str, str] | None = None) -> Check:
+def pytest(name: str, folders: Iterable[str], env: dict[str, str] | None = None) -> Check:
     """Return a check that runs pytest over some files or folders."""
-    return Check(name, ["pytest", "--quiet", "-p", "no:cacheprovider", *suites], env, is_pytest=True)
+    return Check(name, ["pytest", "--quiet", "-p", "no:cacheprovider", *folders], env, is_pytest=True)
 
 
-def _cause(output: str) -> str:
-    """Return why a command failed: the first failed task of a playbook, or else the end of the output."""
-    return _failed_task(output) or output[-COMPLAINT:]
+def install(programs: dict[str, str], current: Phase) -> None:
+    """Install the programs that this machine lacks."""
+    prerequisites.ensure(programs, current, LOGS / "prerequisites.log")
 
 
 def _failed_task(output: str) -> str:
@@ -112,19 +117,28 @@ def _read_junit(report: Path, failed: bool) -> Result:
 def run_checks(checks: list[Check], current: Phase, at_once: int = 2) -> Result:
     """Run checks, some at a time, and return their sum."""
     current.total, current.text = len(checks), ""
-    total = Result()
     with ThreadPoolExecutor(at_once) as pool:
-        for result in pool.map(lambda check: check.run(current), checks):
-            total += result
-    return total
+        return sum(pool.map(lambda check: check.run(current), checks), Result())
+
+
+def attempt(name: str, work: Callable[[Phase], Result]) -> tuple[Result, str]:
+    """Run a tier or a topic, and return its result and its line of the summary."""
+    started = time.monotonic()
+    try:
+        with phase(name) as current:
+            result = work(current)
+    except Exception as error:  # noqa: BLE001  (one that breaks is a failure; the next ones still run)
+        console.print(f"--- {name}: {type(error).__name__}: {error}", markup=False)
+        result = Result(failed=1, complaints=[(name, str(error))])
+    return result, f"{name:<20} {result!s:<40} {time.monotonic() - started:6.0f} s"
 
 
 def _skip_lines(skipped: list[tuple[str, str]], suites: Iterable[str]) -> Iterator[str]:
     """Yield a line for each suite that was left out on purpose, then one for each other reason to skip tests."""
     left_out, others = set(suites), defaultdict[str, list[str]](list)
     for name, reason in skipped:
-        if (suite := SUITE.search(reason)) and TOO_SLOW not in reason:
-            left_out.add(suite[1])
+        if (topic := TOPIC.search(reason)) and TOO_SLOW not in reason:
+            left_out.add(SUITE_OF[topic[1]])
         else:
             others[reason].append(name)
     yield from (f"left out: make test-full PART={suite}" for suite in sorted(left_out))
@@ -132,13 +146,15 @@ def _skip_lines(skipped: list[tuple[str, str]], suites: Iterable[str]) -> Iterat
         yield f"skipped: {first}{f' and {len(more)} more' if more else ''}: {reason}"
 
 
-def summarise(total: Result, lines: Iterable[str], left_out: Iterable[str] = ()) -> None:
-    """Print a line for each tier or suite, then what was left out and what failed.
+def summarise(ended: list[tuple[Result, str]], left_out: Iterable[str] = ()) -> bool:
+    """Print the line of each tier or topic, then what was left out and what failed. Return whether nothing failed.
 
     `left_out` names suites that did not run, in addition to those that skipped tests name.
     """
-    console.print("\n".join(["", *lines, *_skip_lines(total.skipped, left_out)]), markup=False)
+    total = sum((result for result, _ in ended), Result())
+    console.print("\n".join(["", *(line for _, line in ended), *_skip_lines(total.skipped, left_out)]), markup=False)
     # Last, and one line each, because CI shows only the end of a long output.
     for name, complaint in total.complaints:
         console.print(f"failed: {name}: {' '.join(complaint.split())[:COMPLAINT]}", markup=False, soft_wrap=True)
-    console.print(f"{total.passed} passed, {total.failed} failed, {len(total.skipped)} skipped", markup=False)
+    console.print(str(total), markup=False)
+    return not total.failed

@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+import os
+import subprocess
+import sys
+
 import rich_click as click
 
 from freehold import paths
 from freehold.commands.command import DEVELOP, Panel
 from freehold.commands.options import ANY_INVENTORY, INVENTORY
 from freehold.commands.parameters import Argument, Number, OneOf, Option, SomeOf
+from freehold.dev import drills, suites
 
 COMMANDS = Panel(DEVELOP)
 
@@ -22,16 +27,10 @@ def _tiers() -> dict[str, str]:
     return {name: str(tier.__doc__).partition("\n")[0] for name, tier in (testing.TIERS | testing.SLOW).items()}
 
 
-def _parts() -> dict[str, str]:
-    from freehold.dev import suites
-
-    return {name: part.text for name, part in suites.PARTS.items()}
-
-
-def _drills() -> dict[str, str]:
-    from freehold.dev import drills
-
-    return drills.described()
+def _suites() -> dict[str, str]:
+    """Return the names of suites and topics. The help names each topic with its suite."""
+    described = {name: f"{suite.subject} ({', '.join(suite.topics)})." for name, suite in suites.SUITES.items()}
+    return described | {topic: "" for topic in suites.SUITE_OF if topic not in described}
 
 
 @COMMANDS.command(
@@ -53,9 +52,9 @@ def _drills() -> dict[str, str]:
 )
 def _test(tiers: tuple[str, ...], role: str) -> int:
     """Run the tests for every change, in four tiers."""
-    from freehold.dev import suites, testing
+    from freehold.dev import testing
 
-    left_out = () if tiers else suites.PARTS.keys() - testing.TIERS.keys()
+    left_out = () if tiers else suites.SUITES.keys() - {suites.QUICK}
     return 0 if testing.run(tiers or testing.TIERS, role, left_out) else 1
 
 
@@ -86,17 +85,18 @@ def _bench(inventory: str, quick: bool, rate: int | None, runs: int, publish: bo
 
     The requests include orders, so use it on a lab.
     """
-    from freehold.dev import testing
-
     flags = [flag for flag, is_set in (("--quick", quick), ("--publish", publish)) if is_set]
-    return testing.bench(inventory, f"--rate={rate or 0}", f"--runs={runs}", *flags)
+    command = [sys.executable, "-m", "tests.load.bench", f"--rate={rate or 0}", f"--runs={runs}", *flags]
+    return subprocess.call(command, cwd=paths.HOME, env={**os.environ, "FREEHOLD_INVENTORY": inventory})
 
 
 @COMMANDS.command(
     "drill",
     works_on="clone",
     params=[
-        Argument(["name"], envvar="NAME", type=OneOf("drill", _drills), example="update", help="Drill to run."),
+        Argument(
+            ["name"], envvar="NAME", type=OneOf("drill", drills.described), example="update", help="Drill to run."
+        ),
         INVENTORY,
     ],
 )
@@ -106,8 +106,6 @@ def _drill(inventory: str, name: str) -> int:
     It also fails if their 99th percentile reaches 250 ms. A slow machine gets fewer requests. The results are in
     build/drills.json.
     """
-    from freehold.dev import drills
-
     return drills.run(inventory, name)
 
 
@@ -116,21 +114,21 @@ def _drill(inventory: str, name: str) -> int:
     works_on="clone",
     params=[
         Option(
-            ["--part"],
+            ["--part", "names"],
             envvar="PART",
-            type=SomeOf("parts", _parts),
+            type=SomeOf("suites", _suites),
             default="",
-            example="hosts,stores",
-            help="Only these parts.",
+            example="deploys,hosts",
+            help="Only these suites or topics.",
         ),
         ANY_INVENTORY,
     ],
 )
-def _test_full(part: list[str]) -> int:
-    """Run the longer tests, part by part."""
-    from freehold.dev import suites
+def _test_full(names: list[str]) -> int:
+    """Run the longer tests, suite by suite."""
+    from freehold.dev import full
 
-    return 0 if suites.run(part or suites.PARTS) else 1
+    return 0 if full.run(names or suites.SUITES) else 1
 
 
 @COMMANDS.command("docs", works_on="clone", params=[ANY_INVENTORY])

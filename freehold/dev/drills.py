@@ -17,7 +17,7 @@ PREFIX = "test_"
 
 def described() -> dict[str, str]:
     """Return what each drill does, by its name."""
-    found = ast.parse(FILE.read_text(encoding="utf-8")).body if FILE.exists() else []
+    found = ast.parse(FILE.read_text(encoding="utf-8")).body
     return {
         test.name.removeprefix(PREFIX).replace("_", "-"): str(ast.get_docstring(test)).partition("\n")[0]
         for test in found

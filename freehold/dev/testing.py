@@ -10,7 +10,7 @@ import shutil
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
 from contextlib import contextmanager
 from dataclasses import replace
@@ -21,9 +21,9 @@ import yaml
 
 from freehold import paths
 from freehold.controller import playbooks, prerequisites, secrets
-from freehold.controller.progress import Phase, console, notes, phase
+from freehold.controller.progress import Phase, notes
 from freehold.controller.state_folders import LAB_INVENTORY
-from freehold.dev.checks import LOGS, Check, Result, pytest, run_checks, summarise
+from freehold.dev.checks import LOGS, Check, Result, attempt, install, pytest, run_checks, summarise
 from freehold.lab import Lab, cgroups, lab_name, layouts, network
 from freehold.locks import locked
 from tests.support.deadline import END, LINTING, TOO_SLOW, UNTIL
@@ -63,16 +63,16 @@ SHOWN_BY_SYSTEM = {
 OPTIONAL = {"edge_bgp", "edge_cache", "edge_dns", "loki", "openbao", "waf"}
 # The roles whose scenarios `make test` leaves out, and why.
 LEFT_OUT = dict.fromkeys(SHOWN_BY_SYSTEM, "the tier system shows it at work") | dict.fromkeys(OPTIONAL, "optional")
-# The folders of tests/ that the tier `lint` runs. In one process, they would leave a core idle at the end.
+# The tests of the tier `lint`. In one process, they would leave a core idle at the end.
 LAB_FREE = {
-    "inventory": ["static/inventory"],
-    "snapshots": ["static/snapshots"],
-    "unit": ["unit", "static/consistency"],
-    "aws": ["integration/aws"],
-    "package": ["integration/package", "static/vagrant", "static/docs"],
+    "inventory": ["tests/static/inventory"],
+    "snapshots": ["tests/static/snapshots"],
+    "unit": ["tests/unit", "tests/static/consistency"],
+    "aws": ["tests/integration/aws"],
+    "package": ["tests/integration/package", "tests/static/vagrant", "tests/static/docs"],
 }
-# Those that the tier `system` runs, in this order. `freehold up` runs tests/smoke itself.
-IN_LAB = ["integration/lab", "system/platform", "system/chaos", "system/drills", "system/operations"]
+# Those of the tier `system`, in this order. `freehold up` runs tests/smoke itself.
+IN_LAB = ["tests/integration/lab", *(f"tests/system/{one}" for one in ("platform", "chaos", "drills", "operations"))]
 
 
 def tracked(*patterns: str) -> list[str]:
@@ -89,7 +89,7 @@ def _scripts(*interpreters: bytes) -> list[str]:
 
 def lint(current: Phase) -> Result:
     """Run linters, type checks, and the tests that need no host."""
-    prerequisites.ensure(prerequisites.LINT, current, LOGS / "prerequisites.log")
+    install(prerequisites.LINT, current)
     promtool = str(prerequisites.unpack("promtool", current, LOGS / "prerequisites.log"))
     python = tracked("*.py")
     # A template with placeholders is not valid Python.
@@ -105,12 +105,10 @@ def lint(current: Phase) -> Result:
         Check("ruff format", ["ruff", "format", "--check", *python, *scripts]),
         Check("yamllint", ["yamllint", "--strict", *tracked("*.yml", "*.yaml", ".yamllint", ".ansible-lint")]),
         Check("shellcheck", ["shellcheck", "--external-sources", *shell]),
-    ]
-    checks += [
         Check("alert rules", [promtool, "check", "rules", *map(str, paths.rule_files())]),
         Check("alert tests", [promtool, "test", "rules", *tracked("tests/static/alerts/*.yml")]),
+        *(pytest(f"pytest {name}", folders) for name, folders in LAB_FREE.items()),
     ]
-    checks += [pytest(f"pytest {name}", [f"tests/{one}" for one in folders]) for name, folders in LAB_FREE.items()]
     with locked(LINTING):
         return run_checks([replace(check, is_patient=True) for check in checks], current)
 
@@ -121,8 +119,6 @@ def app(current: Phase, *, everything: bool = False) -> Result:
     Two containers of the lab's base image run half of the tests each: they wait more than they work. `everything` adds
     those that take minutes.
     """
-    if not tracked("app/tests/**/test_*.py", "app/tests/test_*.py"):
-        return Result()
     with lab("app", current) as env:
         slow = {"FREEHOLD_FULL": "1"} if everything else {}
         halves = [
@@ -152,10 +148,6 @@ def roles(current: Phase, only: str = "", *, everything: bool = False) -> Result
     names = [name for name in sorted(names, key=_place_in_site) if name == only or not only]
     left_out = [] if everything else [name for name in names if name in LEFT_OUT]
     names = [name for name in names if name not in left_out]
-    if not names:
-        if only:
-            raise ValueError(f"roles/{only}/molecule/default/verify.yml does not exist")
-        return Result()
     with lab("roles", current, "nine") as env:
         _build_images(env, current, "roles")
         playbooks.run("lab", LAB_INVENTORY, current, LOGS / "roles-lab.log", env=env)
@@ -242,44 +234,30 @@ def _run_apart(
 def system(current: Phase) -> Result:
     """Build a lab from nothing, then cut the power of hosts and deploy while orders arrive."""
     limits = {UNTIL: str(_after(SYSTEM_MINUTES)), END: str(_after(END_MINUTES))}
-    return in_whole_lab("pytest system", [f"tests/{one}" for one in IN_LAB], current, limits)
+    with lab("test", current) as env:
+        return on_platform("pytest system", IN_LAB, current, env, limits)
 
 
 def _after(minutes: float) -> float:
-    """Return the time at which `make test` has run for some minutes. A part of `make test-full` never reaches it."""
+    """Return the time at which `make test` has run for some minutes. `make test-full` never reaches it."""
     return float(os.environ.get(STARTED, "inf")) + 60 * minutes
 
 
-def in_whole_lab(
-    name: str,
-    suites: Iterable[str],
-    current: Phase,
-    more: Mapping[str, str] | None = None,
-    layout: str = layouts.DEFAULT,
-) -> Result:
-    """Build the whole lab from nothing and run test suites on it, with more in their environment if given."""
-    with lab("test", current, layout) as env:
-        total = run_checks([Check("up", [sys.executable, "-m", "freehold", "up"], env)], current)
-        if not total.failed:
-            total += run_checks([pytest(name, suites, {**env, **(more or {})})], current)
-            # After the end, pytest skips its own check of what left the lab.
-            if time.time() > float((more or {}).get(END, "inf")):
-                total += _nothing_left(_lab(env))
-        return total
+def on_platform(name: str, folders: list[str], current: Phase, env: dict[str, str], more: dict[str, str]) -> Result:
+    """Bring a lab to what its inventory describes, and run tests on it with more in their environment."""
+    total = run_checks([Check("up", [sys.executable, "-m", "freehold", "up"], env)], current)
+    if not total.failed:
+        total += run_checks([pytest(name, folders, env | more)], current)
+        # After the end, pytest skips its own check of what left the lab.
+        if time.time() > float(more.get(END, "inf")):
+            total += _nothing_left(_lab(env))
+    return total
 
 
 def vm(current: Phase) -> Result:
     """Test the roles of the edge on an emulated machine with its own kernel, which takes nine minutes."""
-    prerequisites.ensure(prerequisites.VM, current, LOGS / "prerequisites.log")
+    install(prerequisites.VM, current)
     return run_checks([pytest("pytest vm", ["tests/integration/vm"])], current)
-
-
-def bench(inventory: str, *options: str) -> int:
-    """Measure a running system under load, and return the exit status."""
-    command = [sys.executable, "-m", "tests.load.bench", *options]
-    return subprocess.run(
-        command, check=False, cwd=ROOT, env={**os.environ, "FREEHOLD_INVENTORY": inventory}
-    ).returncode
 
 
 def images(current: Phase) -> Result:
@@ -314,7 +292,7 @@ def lab(suffix: str, current: Phase, layout: str = layouts.DEFAULT) -> Iterator[
 
     FREEHOLD_KEEP=1 keeps it, to look at what failed. Its logs are kept in build/log in any case.
     """
-    prerequisites.ensure(prerequisites.LAB, current, LOGS / "prerequisites.log")
+    install(prerequisites.LAB, current)
     cgroups.give_way()
     name = f"{lab_name()[:24]}-{suffix}"
     env = {**os.environ, "FREEHOLD_LAB": name, "FREEHOLD_ROOT": str(ROOT), "FREEHOLD_INVENTORY": LAB_INVENTORY}
@@ -337,16 +315,7 @@ def _lab(env: dict[str, str]) -> Lab:
 
 def _tier(name: str, role: str) -> tuple[Result, str]:
     """Run a tier, and return its result and its line of the summary."""
-    started = time.monotonic()
-    result = Result()
-    try:
-        with phase(f"test-{name}") as current:
-            result = partial(roles, only=role)(current) if name == "roles" else (TIERS | SLOW | AHEAD)[name](current)
-    except Exception as error:  # noqa: BLE001  (a tier that breaks is a failure; the next ones still run)
-        console.print(f"--- test-{name}: {type(error).__name__}: {error}", markup=False)
-        result += Result(failed=1, complaints=[(f"test-{name}", str(error))])
-    counts = f"{result.passed} passed, {result.failed} failed, {len(result.skipped)} skipped"
-    return result, f"test-{name:<8} {counts:<40} {time.monotonic() - started:6.0f} s"
+    return attempt(f"test-{name}", partial(roles, only=role) if name == "roles" else (TIERS | SLOW | AHEAD)[name])
 
 
 def _lanes(names: list[str], role: str) -> tuple[list[str], list[str], list[str]]:
@@ -355,7 +324,7 @@ def _lanes(names: list[str], role: str) -> tuple[list[str], list[str], list[str]
     Tests of servers often wait, so the other two rows get the CPU time that they leave. A terminal shows one tier at a
     time, so there each runs alone.
     """
-    # One role needs no whole installation, and `make test-full` has a part for it.
+    # One role needs no whole installation, and `make test-full` has a topic for it.
     ahead = ["server"] if "roles" in names and not (role or os.environ.get("FREEHOLD_FULL")) else []
     if notes.is_terminal or not {"app", "roles"} & set(names):
         return [one for name in names for one in (name, *(ahead if name == "roles" else []))], [], []
@@ -377,8 +346,4 @@ def run(names: Iterable[str], role: str = "", left_out: Iterable[str] = ()) -> b
             ended.append(_tier(name, role))
         ended += [one for other in others for one in other.result()]
     del os.environ[STARTED]
-    total = Result()
-    for result, _ in ended:
-        total += result
-    summarise(total, [line for _, line in ended], left_out)
-    return not total.failed
+    return summarise(ended, left_out)

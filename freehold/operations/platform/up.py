@@ -196,7 +196,7 @@ def _deploy(run: Run, current: Phase) -> None:
 
 def _smoke(run: Run, current: Phase) -> None:
     env = {**os.environ, "FREEHOLD_INVENTORY": run.inventory, paths.VARIABLE: str(paths.project())}
-    env.pop("FREEHOLD_PART", None)  # a part of `make test-full` that runs this command selects its own tests alone
+    env.pop("FREEHOLD_PART", None)  # a topic of `make test-full` that runs this command selects its own tests alone
     command = ["pytest", "--quiet", "-p", "no:cacheprovider", "tests/smoke"]
     current.run(command, run.log("smoke"), env=env, cwd=paths.SOURCES)
 

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import yaml
 
-from freehold.dev.suites import PART
+from freehold.dev.full import TOPIC
 from freehold.lab import Lab
 from freehold.lab import ssh as lab_ssh
 from tests import ROOT
@@ -44,7 +44,7 @@ class Controller:
         self.inventory = self.clone / "inventories/production"
         subprocess.run(["git", "clone", "--quiet", ROOT, self.clone], check=True)
         self.ssh = shlex.join([*lab_ssh.arguments(lab), "-i", str(lab.key)])
-        of_tests = ("FREEHOLD_LAB", "FREEHOLD_ROOT", "FREEHOLD_INVENTORY", "FREEHOLD_LAYOUT", PART)
+        of_tests = ("FREEHOLD_LAB", "FREEHOLD_ROOT", "FREEHOLD_INVENTORY", "FREEHOLD_LAYOUT", TOPIC)
         self.environment = {name: value for name, value in os.environ.items() if name not in of_tests} | {
             "ANSIBLE_SSH_COMMON_ARGS": self.ssh,
             "FREEHOLD_INVENTORY": "production",

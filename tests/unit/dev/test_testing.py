@@ -257,11 +257,11 @@ def test_the_summary_has_one_line_for_each_suite_that_was_left_out(capsys: pytes
     skipped = [(f"test_{n}", f"takes {n} minutes: make test-full PART=edge-network") for n in range(300)]
     skipped += [("role waf", "optional: make test-full PART=roles"), ("test_git", "needs Git")]
     skipped += [("test_late", deadline.LEFT_OUT), ("test_later", deadline.LEFT_OUT)]
-    checks.summarise(checks.Result(passed=1, skipped=skipped), [], ["vm", "roles"])
-    assert capsys.readouterr().out.splitlines()[1:] == [
-        "left out: make test-full PART=edge-network",
-        "left out: make test-full PART=roles",
-        "left out: make test-full PART=vm",
+    assert checks.summarise([(checks.Result(passed=1, skipped=skipped), "a tier")], ["upgrade", "components"])
+    assert capsys.readouterr().out.splitlines()[2:] == [
+        "left out: make test-full PART=components",
+        "left out: make test-full PART=traffic",
+        "left out: make test-full PART=upgrade",
         "skipped: test_git: needs Git",
         f"skipped: test_late and 1 more: {deadline.LEFT_OUT}",
         "1 passed, 0 failed, 304 skipped",

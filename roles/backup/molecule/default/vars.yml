@@ -1,5 +1,5 @@
 ---
-# A host of the registry, which is also its own off-site storage. The parts `backups` and `recovery` test the databases.
+# A host of the registry, which is also its own off-site storage. The suite `storage` tests the databases.
 topology_backup_hosts: "{{ groups['data'][-1:] }}"
 backup_test_folder: /home/keeper/place
 backup_test_keys: "{{ topology_state_dir }}/molecule/backup-keys"

@@ -1,0 +1,132 @@
+"""`make test-full`: run suites topic by topic, and keep the result of each topic in build/full.json."""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import time
+from collections.abc import Callable, Iterable
+from contextlib import ExitStack
+from functools import partial
+from itertools import pairwise
+
+from freehold.controller import prerequisites
+from freehold.controller.progress import Phase
+from freehold.dev import suites, testing
+from freehold.dev.checks import BUILD, COMPLAINT, Check, Result, attempt, install, pytest, run_checks, summarise
+from tests.support import deadline
+
+# Names a topic in pytest's environment: only the slow tests of that topic run.
+TOPIC = "FREEHOLD_PART"
+RECORD = BUILD / "full.json"
+RELEASES = ("fe09598", "5730d212")
+# These need a host for each job.
+NINE_HOSTS = {"watching", "services", "tiers", "lab", "scaling", "stores", "hosts-replaced", "hosts", "aws-host"}
+PROGRAMS = {
+    "valkey": {"npm": "npm"},
+    "servers-dns": {"/usr/share/doc/libnss-wrapper": "libnss-wrapper", "curl": "curl"},
+}
+
+
+def _upgrade(current: Phase) -> Result:
+    install(prerequisites.LAB, current)
+    command = ["tests/integration/upgrade/run", "--quiet"]
+    checks = [
+        Check(f"upgrade {one}", command, os.environ | {"FREEHOLD_RELEASE": one}, is_pytest=True) for one in RELEASES
+    ]
+    return run_checks(checks, current, at_once=1)  # all use the same clone
+
+
+def _without_lab(topic: str, current: Phase) -> Result:
+    return run_checks([pytest(topic, ["tests/integration"], os.environ | {TOPIC: topic})], current)
+
+
+def _in_empty_lab(topic: str, current: Phase) -> Result:
+    with testing.lab("test", current) as env:
+        return run_checks([pytest(topic, ["tests/integration"], env | {TOPIC: topic})], current)
+
+
+# The topics that need no running platform from here, and how each runs.
+ALONE: dict[str, Callable[[Phase], Result]] = {
+    "lint": testing.lint,
+    "system": testing.system,
+    "app": partial(testing.app, everything=True),
+    "roles": partial(testing.roles, everything=True),
+    "vm": testing.vm,
+    "upgrade": _upgrade,
+    **{one: partial(_without_lab, one) for one in ("aws", "aws-three", "package", "idle-stores")},
+    **{one: partial(_in_empty_lab, one) for one in ("empty", "recovery", "servers", "servers-habits", "servers-dns")},
+}
+
+
+def _layout(topic: str) -> str:
+    """Return the layout of the running platform that a topic needs, or an empty text."""
+    return "" if not topic or topic in ALONE else "nine" if topic in NINE_HOSTS else "three"
+
+
+class _Runner(ExitStack):
+    """Runs the topics of one suite, and holds their lab."""
+
+    env: dict[str, str] | None = None
+
+    def test(self, topic: str, following: str, current: Phase) -> Result:
+        """Run a topic, and leave its lab to the following one. After a failure, that one gets a new lab."""
+        env, self.env = self.env, None
+        try:
+            install(PROGRAMS.get(topic, {}), current)
+            if topic in ALONE:
+                return ALONE[topic](current)
+            env = env or self.enter_context(testing.lab("test", current, _layout(topic)))
+            result = testing.on_platform(topic, [*testing.IN_LAB, "tests/system/edge"], current, env, {TOPIC: topic})
+            if not result.failed and _layout(following) == _layout(topic):
+                self.env = env
+            return result
+        finally:
+            if not self.env:
+                self.close()
+
+
+def _git(*arguments: str) -> str:
+    return subprocess.check_output(["git", *arguments], text=True, cwd=testing.ROOT).strip()
+
+
+def _verdict(result: Result) -> str:
+    if result.failed:
+        return "failed"
+    return "incomplete" if any(deadline.TOO_BUSY in reason for _, reason in result.skipped) else "passed"
+
+
+def _recorded(topic: str, work: Callable[[Phase], Result]) -> tuple[Result, str]:
+    """Run a topic, and put its result into build/full.json, next to those of the others."""
+    started = time.time()
+    # What was tested is what lay here at the start.
+    commit, changed = _git("rev-parse", "HEAD"), bool(_git("status", "--porcelain"))
+    result, line = attempt(topic, work)
+    known = json.loads(RECORD.read_text(encoding="utf-8")) if RECORD.exists() else {}
+    known[topic] = {
+        "commit": commit,
+        "uncommitted_changes": changed,
+        "started": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(started)),
+        "seconds": round(time.time() - started),
+        "result": _verdict(result),
+        "passed": result.passed,
+        "failed": result.failed,
+        "skipped": len(result.skipped),
+        "failures": [f"{test}: {' '.join(said.split())[:COMPLAINT]}" for test, said in result.complaints],
+    }
+    RECORD.parent.mkdir(exist_ok=True)
+    temporary = RECORD.with_suffix(".new")
+    temporary.write_text(json.dumps(known, indent=2) + "\n", encoding="utf-8")
+    temporary.replace(RECORD)
+    return result, line
+
+
+def run(names: Iterable[str]) -> bool:
+    """Run suites or single topics one after another, print the summary, and return whether nothing failed."""
+    ended = []
+    for name in names:
+        with _Runner() as runner:
+            for topic, following in pairwise([*suites.topics(name), ""]):
+                ended.append(_recorded(topic, partial(runner.test, topic, following)))
+    return summarise(ended)
