@@ -17,6 +17,7 @@ from freehold.errors import UserError
 LINT = {
     "gpg": "gpg",
     "gpg-agent": "gpg-agent",
+    "haproxy": "haproxy",  # its service listens on no port
     "shellcheck": "shellcheck",
     "ssh": "openssh-client",
     "vagrant": "vagrant",
@@ -24,6 +25,7 @@ LINT = {
 }
 # Programs of packages that would start a service here: they are taken out of the package, which is not installed.
 UNPACKED = {
+    "etcd": ("etcd-server", "usr/bin/etcd"),
     "promtool": ("prometheus", "usr/bin/promtool"),
     "docker-registry": ("docker-registry", "usr/bin/docker-registry"),
 }

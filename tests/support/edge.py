@@ -27,6 +27,16 @@ def servers(statistics: str, host: str) -> list[Server]:
     return [row for row in rows if row["svname"] == host]
 
 
+def unused(statistics: str) -> list[str]:
+    """Return a complaint for each server that HAProxy does not use. Backends `local.*` repeat the state of its host."""
+    return [
+        f"{row['pxname']}/{row['svname']} is {row['status']}"
+        for row in csv.DictReader(statistics.removeprefix("# ").splitlines())
+        if row["svname"] not in ("FRONTEND", "BACKEND") and not row["status"].startswith(("UP", "no check"))
+        if not row["pxname"].startswith("local.")
+    ]
+
+
 def is_used(server: Server) -> bool:
     """Return whether HAProxy sends requests to a server."""
     return not server["status"].startswith("DOWN")

@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from tests import ROOT
+from tests.support import edge
 from tests.support.site import PATIENCE_SECONDS, HostError, Site
 
 PROBE = (ROOT / "freehold/operations/monitoring/probe.py").read_text(encoding="utf-8")
@@ -166,10 +167,17 @@ def _rabbitmq(site: Site) -> list[str]:
 
 
 def _edge(site: Site) -> list[str]:
-    found, said = _probe(site, site.groups["edge"], "edge", site.vip)
-    holders = [host for host, answer in found.items() if answer["holds"]]
+    said, holders = [], []
+    command = f"systemctl show -P ActiveState keepalived; ip -4 -oneline address | grep -cF ' {site.vip}/'; {edge.ASK}"
+    for host, answer in site.ask_all(site.groups["edge"], command).items():
+        if isinstance(answer, HostError):
+            said.append(str(answer))
+            continue
+        keepalived, held, statistics = answer.split("\n", 2)
+        holders += [host] * int(held)
+        said += [f"edge: {host}: {problem}" for problem in edge.unused(statistics)]
+        if site.vip and keepalived != "active":
+            said.append(f"edge: {host}: keepalived is not running")
     if len(holders) != 1:
         said.append(f"edge: the virtual address is held by {holders}")
-    for host, answer in found.items():
-        said += [f"edge: {host}: {problem}" for problem in answer["problems"]]
     return said

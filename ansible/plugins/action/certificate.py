@@ -9,7 +9,7 @@ from typing import Any
 
 from ansible.errors import AnsibleActionFail
 from ansible_collections.freehold.platform.plugins.module_utils.certificate_identity import alternative_names, subject
-from ansible_collections.freehold.platform.plugins.module_utils.certificate_series import EARLY_SECONDS, Terms
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.pki.series import EARLY_SECONDS, Terms
 from cryptography import x509
 from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives import hashes, serialization

@@ -6,17 +6,16 @@ import base64
 import gzip
 import json
 import os
-from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
 from ansible.template import generate_ansible_template_vars, trust_as_template
+from ansible_collections.freehold.platform.plugins.plugin_utils.agent_programs import program
 
 from ansible.plugins.action import ActionBase
 
-SOURCES = ("src", "copy", "module_utils", "content", "link")
-MODULE_UTILS = Path(__file__).resolve().parents[1] / "module_utils"
-KEYS = {*SOURCES, "dest", "owner", "group", "mode", "validate", "secret", "audit", "vars"}
+SOURCES = ("src", "copy", "agent", "content", "link")
+KEYS = {*SOURCES, "dest", "owner", "group", "mode", "validate", "secret", "audit", "same_as", "vars"}
 
 
 class ActionModule(ActionBase):
@@ -60,8 +59,8 @@ class ActionModule(ActionBase):
             return {"dest": entry["dest"], "link": str(entry["link"])}
         if "content" in entry:
             data = str(entry["content"]).encode()
-        elif "module_utils" in entry:
-            data = (MODULE_UTILS / entry["module_utils"]).read_bytes()
+        elif "agent" in entry:
+            data = program(str(entry["agent"])).encode()
         elif "copy" in entry:
             with open(self._find_needle("files", entry["copy"]), "rb") as file:
                 data = file.read()
@@ -75,6 +74,7 @@ class ActionModule(ActionBase):
             "mode": str(entry.get("mode", "0644")),
             "validate": entry.get("validate"),
             "audit": str(entry.get("audit", "")),
+            "same_as": str(entry.get("same_as", "")),
             "secret": bool(entry.get("secret", False)),
         }
 

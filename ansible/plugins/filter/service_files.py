@@ -74,7 +74,7 @@ def _credentials(
 
 
 def _job(container: Mapping[str, Any], image: str) -> dict[str, Any]:
-    """Return the file from which a host starts single runs of a container (roles/service/files/job_container.py)."""
+    """Return the file from which a host starts single runs of a container (freehold_agent/jobs/container.py)."""
     service = container["service"]
     described = {
         "service": service["name"],

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
 import boto3
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import attempts
 from botocore.config import Config
 from botocore.exceptions import BotoCoreError, ClientError
 
@@ -37,11 +37,7 @@ class Aws:
 
     def polls(self, seconds: float) -> Iterator[None]:
         """Yield at once, and after each pause until the time is over."""
-        end = time.monotonic() + seconds
-        yield
-        while time.monotonic() < end:
-            time.sleep(self.poll_seconds)
-            yield
+        return attempts(seconds, self.poll_seconds)
 
 
 def listed(client: Any, operation: str, key: str, **parameters: object) -> list[dict[str, Any]]:  # noqa: ANN401

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-import time
+import os
+import subprocess
 
-from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.freehold.platform.plugins.module_utils.rabbitmq_spread import ApiError
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.rabbitmq import ApiError
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import attempts
 
 HOME = "/var/lib/rabbitmq"
 # A program that lacks CPU time fails to connect. It then looks for the cause, connects, and prints both of these.
@@ -13,18 +14,16 @@ MISSED = ("unable to perform an operation on node", "'rabbit' application runnin
 RETRY_SECONDS = 300
 
 
-def run(module: AnsibleModule, *command: str) -> str:
+def run_retrying(*command: str) -> str:
     """Return the output of a program; raises ApiError if it fails. It tries again if it missed a running broker."""
-    end = time.monotonic() + RETRY_SECONDS
-    while True:
-        # Not all programs have a wrapper that finds the Erlang cookie.
-        code, out, err = module.run_command(list(command), environ_update={"HOME": HOME})
-        if not code:
-            return str(out)
-        if not all(words in err for words in MISSED):
-            raise ApiError(f"{' '.join(command[:2])}: {(err or out).strip()}")
-        if time.monotonic() > end:
-            raise ApiError(
-                f"the broker runs, but its command-line program could not connect for {RETRY_SECONDS} s. "
-                "If the host is overloaded, run the same command again when it has less to do."
-            )
+    env = {**os.environ, "HOME": HOME}  # not all programs have a wrapper that finds the Erlang cookie
+    for _ in attempts(RETRY_SECONDS, 0):
+        done = subprocess.run(command, input="", capture_output=True, errors="replace", check=False, env=env)
+        if not done.returncode:
+            return done.stdout
+        if not all(words in done.stderr for words in MISSED):
+            raise ApiError(f"{' '.join(command[:2])}: {(done.stderr or done.stdout).strip()}")
+    raise ApiError(
+        f"the broker runs, but its command-line program could not connect for {RETRY_SECONDS} s. "
+        "If the host is overloaded, run the same command again when it has less to do."
+    )

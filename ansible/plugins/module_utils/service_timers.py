@@ -3,27 +3,28 @@
 from __future__ import annotations
 
 import glob
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Iterable, Mapping
 from pathlib import Path
+
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.processes import run
 
 UNITS = "/etc/systemd/system"
 
 
 class Timers:
-    """The wanted schedules, each with its `timer` and its `unit`. `run` is run_command of a module."""
+    """The wanted schedules, each with its `timer` and its `unit`."""
 
-    def __init__(self, run: Callable[..., tuple[int, str, str]], schedules: Iterable[Mapping[str, str]]) -> None:
-        self._run = run
+    def __init__(self, schedules: Iterable[Mapping[str, str]]) -> None:
         self._wanted = {one["timer"]: one["unit"] for one in schedules}
 
     def stopped(self) -> list[str]:
         """Return the wanted timers that do not run."""
-        states = self._run(["systemctl", "is-active", *self._wanted])[1].split() if self._wanted else []
+        states = run("systemctl", "is-active", *self._wanted, check=False).split() if self._wanted else []
         return [timer for timer, state in zip(self._wanted, states, strict=True) if state != "active"]
 
     def start(self, timers: list[str]) -> None:
         """Start timers, also after each boot."""
-        self._run(["systemctl", "enable", "--now", *timers], check_rc=True)
+        run("systemctl", "enable", "--now", *timers)
 
     def surplus(self, service: str = "*") -> list[str]:
         """Return the units of schedules that were removed or have other times."""
@@ -32,9 +33,9 @@ class Timers:
 
     def remove(self, units: list[str]) -> None:
         """Stop units and delete them."""
-        self._run(["systemctl", "stop", *units], check_rc=True)
-        self._run(["systemctl", "reset-failed", *units])
+        run("systemctl", "stop", *units)
+        run("systemctl", "reset-failed", *units, check=False)
         for unit in units:
             Path(UNITS, "timers.target.wants", unit).unlink(missing_ok=True)
             Path(UNITS, unit).unlink()
-        self._run(["systemctl", "daemon-reload"], check_rc=True)
+        run("systemctl", "daemon-reload")

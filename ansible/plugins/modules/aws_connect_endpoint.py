@@ -13,11 +13,8 @@ short_description: Create or remove the EC2 Instance Connect Endpoint of an envi
 description:
   - The endpoint tunnels SSH to instances without a public address. Connections come from its own security group.
   - Waits until it is ready or gone. An endpoint that failed is replaced in the next run.
+extends_documentation_fragment: [freehold.platform.aws_region]
 options:
-  region:
-    description: AWS region.
-    type: str
-    required: true
   name:
     description: Value of the tags C(freehold) and C(Name).
     type: str

@@ -15,11 +15,8 @@ description:
   - AWS accepts a group whose instances cannot start. Only its scaling activities have the reason. This module fails
     with their messages after three failed launches, or when the time is over.
   - Changes nothing, and does not wait in check mode.
+extends_documentation_fragment: [freehold.platform.aws_region]
 options:
-  region:
-    description: AWS region.
-    type: str
-    required: true
   name:
     description: Name of the group.
     type: str

@@ -21,11 +21,8 @@ short_description: Check that the removal of an environment on AWS would not sto
 description:
   - Fails if this machine is in the environment's VPC, or if something else uses the VPC.
   - Changes nothing.
+extends_documentation_fragment: [freehold.platform.aws_region]
 options:
-  region:
-    description: AWS region.
-    type: str
-    required: true
   name:
     description: Value of the tag C(freehold).
     type: str

@@ -15,11 +15,8 @@ short_description: Keep AWS from giving the fixed addresses of an environment to
 description:
   - NAT gateways, endpoints and the hosts of a group get any free address of their subnet, except reserved ones.
   - They rarely get one that a host needs. So if AWS refuses a reservation, the module only warns.
+extends_documentation_fragment: [freehold.platform.aws_region]
 options:
-  region:
-    description: AWS region.
-    type: str
-    required: true
   vpc:
     description: ID of the VPC.
     type: str

@@ -29,11 +29,8 @@ description:
     and that the fixed addresses are free. Fails with all problems at once.
   - Existing resources need no room. If AWS denies a check, the module warns and continues.
   - Changes nothing.
+extends_documentation_fragment: [freehold.platform.aws_region]
 options:
-  region:
-    description: AWS region.
-    type: str
-    required: true
   name:
     description: Value of the tag C(freehold).
     type: str

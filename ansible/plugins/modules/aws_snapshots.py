@@ -14,11 +14,8 @@ short_description: Let AWS take a snapshot of an environment's volumes every day
 description:
   - Creates, changes or removes a policy of Data Lifecycle Manager for the volumes with the tag C(snapshots=NAME).
   - Snapshots stay when the policy is removed.
+extends_documentation_fragment: [freehold.platform.aws_region]
 options:
-  region:
-    description: AWS region.
-    type: str
-    required: true
   name:
     description: Name of the environment.
     type: str

@@ -14,11 +14,8 @@ short_description: Register a host in the target groups of a load balancer that 
 description:
   - Registers the instance or its address, whichever a group takes, at the port of the group.
   - Changes nothing else of the groups, and leaves their other targets alone.
+extends_documentation_fragment: [freehold.platform.aws_region]
 options:
-  region:
-    description: AWS region.
-    type: str
-    required: true
   groups:
     description: ARNs of the target groups.
     type: list

@@ -12,7 +12,7 @@ import time
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
-from ansible_collections.freehold.platform.plugins.module_utils.certificate_series import (
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.pki.series import (
     DAY,
     Certificate,
     Files,
@@ -22,7 +22,7 @@ from ansible_collections.freehold.platform.plugins.module_utils.certificate_seri
     alone,
     write_private,
 )
-from ansible_collections.freehold.platform.plugins.module_utils.served_certificates import served
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.pki.served import outdated
 
 try:
     from ansible_collections.freehold.platform.plugins.module_utils.certificate_identity import (
@@ -136,10 +136,9 @@ class Store:
         return True
 
     def outdated(self) -> str:
-        """Return the ports that still present an older certificate; empty if all present the one in the file."""
+        """Return the ports that still present an older certificate, if the task can make the service load this one."""
         ports = self._use.ports if self._parameters["notifies"] else []
-        found = served(self._files.folder, self._files.name, self._use.address, ports)
-        return ", ".join(port for port, (_, is_current) in found.items() if not is_current)
+        return outdated(self._files.folder, self._files.name, self._use.address, ports)
 
     def requests(self) -> list[dict[str, Any]]:
         """Create the keys of a new series. Return for each a request in PEM, of which only the key counts."""
@@ -199,8 +198,8 @@ def run(module: AnsibleModule) -> None:
     reason = store.stale()
     if not reason:
         changed = store.correct_use()
-        if outdated := store.outdated():
-            module.exit_json(changed=True, reason=f"an older one is still in use on port {outdated}")
+        if ports := store.outdated():
+            module.exit_json(changed=True, reason=f"an older one is still in use on port {ports}")
         module.exit_json(changed=changed)
     if module.check_mode:
         module.exit_json(changed=True, reason=reason)

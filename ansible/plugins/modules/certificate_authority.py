@@ -9,6 +9,7 @@ import secrets
 from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent import files
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
@@ -83,17 +84,6 @@ def make(common_name: str, days: int) -> tuple[bytes, bytes]:
     return pem, certificate.public_bytes(serialization.Encoding.PEM)
 
 
-def write(path: Path, data: bytes, mode: int) -> None:
-    """Replace a file as a whole."""
-    temporary = path.with_name(f"{path.name}.tmp")
-    temporary.unlink(missing_ok=True)
-    with os.fdopen(os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode), "wb") as file:
-        file.write(data)
-        file.flush()
-        os.fsync(file.fileno())
-    temporary.replace(path)
-
-
 def replace(folder: Path, step: str, common_name: str, days: int) -> bool:
     """Do a step of the replacement; return whether a file changed."""
     trusted, key, next_key = folder / "ca.crt", folder / "ca.key", folder / "next.key"
@@ -103,7 +93,7 @@ def replace(folder: Path, step: str, common_name: str, days: int) -> bool:
     if step == "trust" and len(found) == 1:
         # Some clients find the issuer by its name alone.
         new_key, new = make(f"{common_name[:55]} {secrets.token_hex(4)}", days)
-        write(next_key, new_key, 0o600)
+        files.replace(next_key, new_key, 0o600)
         found.append(x509.load_pem_x509_certificate(new))
     elif step == "sign" and waits:
         public = serialization.load_pem_private_key(next_key.read_bytes(), password=None).public_key()
@@ -113,7 +103,7 @@ def replace(folder: Path, step: str, common_name: str, days: int) -> bool:
             raise ValueError("the new authority does not sign yet, so the previous one must stay")
         del found[1:]
     after = b"".join(one.public_bytes(serialization.Encoding.PEM) for one in found)
-    write(trusted, after, 0o644)
+    files.replace(trusted, after, 0o644)
     if step == "sign" and waits:
         next_key.replace(key)
     return after != before
@@ -152,7 +142,7 @@ def main() -> None:
         os.makedirs(directory, mode=0o700, exist_ok=True)
         halves = make(module.params["common_name"], module.params["days"])
         for path, data, mode in zip(paths, halves, (0o600, 0o644), strict=True):
-            write(Path(path), data, mode)
+            files.replace(path, data, mode)
     module.exit_json(changed=True)
 
 

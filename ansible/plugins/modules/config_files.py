@@ -6,16 +6,17 @@ from __future__ import annotations
 import base64
 import grp
 import gzip
+import hashlib
 import json
 import os
 import pwd
 import shutil
 import stat
 import syslog
-import tempfile
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent import files
 from ansible_collections.freehold.platform.plugins.module_utils.unapplied import Notes
 
 DOCUMENTATION = r"""
@@ -32,11 +33,12 @@ options:
   files:
     description:
       - Files to write. Each entry has C(dest) and one of C(src) (a template of the role), C(copy) (a file of the role),
-        C(module_utils) (a program on the host that modules import, too), C(content), or C(link) (the target of a
-        symbolic link).
+        C(agent) (a program of the agent, such as C(jobs.program)), C(content), or C(link) (the target of a symbolic
+        link).
       - Except for C(link), an entry can also have C(owner) and C(group) (default root), C(mode) (default 0644),
         C(validate) (a command in which %s is the new file), C(secret) (never show the content in a diff) and C(vars)
-        (variables of this template only). C(audit) is a line for the journal when the content changes.
+        (variables of this template only). C(audit) is a line for the journal when the content changes. C(same_as)
+        is the SHA-256 of an earlier content with the same effect; a file that has it keeps its modification time.
     type: list
     elements: dict
   directories:
@@ -61,7 +63,6 @@ changed_files:
   type: list
 """
 
-FOLDER_MODE = 0o755
 UNIT_FOLDERS = ("/etc/systemd/", "/run/systemd/", "/etc/containers/systemd/")
 
 
@@ -128,15 +129,8 @@ class Tree:
                 if closed and self._module.run_command(["dpkg-query", "--search", folder])[0]:
                     self._changes(folder)
                     if not self._module.check_mode:
-                        os.chmod(folder, FOLDER_MODE)
+                        os.chmod(folder, files.FOLDER_MODE)
             folder = os.path.dirname(folder)
-
-    def _make_folder(self, path: str) -> None:
-        """Create a folder and its missing parents."""
-        if not os.path.isdir(path):
-            self._make_folder(os.path.dirname(path))
-            os.mkdir(path)
-            os.chmod(path, FOLDER_MODE)
 
     def _directory(self, entry: dict[str, Any]) -> None:
         path, mode, ids = entry["path"], int(str(entry.get("mode", "0755")), 8), self._ids(entry)
@@ -148,7 +142,7 @@ class Tree:
         self._changes(path)
         if self._module.check_mode or ids is None:
             return
-        self._make_folder(path)
+        files.make_folder(path)
         os.chown(path, *ids)
         os.chmod(path, mode)
 
@@ -159,7 +153,7 @@ class Tree:
         self._changes(dest)
         if self._module.check_mode:
             return
-        self._make_folder(os.path.dirname(dest))
+        files.make_folder(os.path.dirname(dest))
         temporary = os.path.join(os.path.dirname(dest), f".{os.path.basename(dest)}.new")
         if os.path.lexists(temporary):
             os.unlink(temporary)
@@ -178,35 +172,20 @@ class Tree:
             if old == data and ids == (now.st_uid, now.st_gid) and stat.S_IMODE(now.st_mode) == mode:
                 return
         if not entry["secret"] and old != data:
-            self.diffs.append(
-                {
-                    "before_header": dest,
-                    "after_header": dest,
-                    "before": (old or b"").decode(errors="replace"),
-                    "after": data.decode(errors="replace"),
-                }
-            )
+            self.diffs.append(files.diff(dest, old, data))
         if self._module.check_mode or ids is None:
             self._changes(dest)
             return
-        folder = os.path.dirname(dest)
-        self._make_folder(folder)
-        # The name keeps its suffix, which some validators need. It starts with a dot, so that daemons which read the
-        # folder skip it.
-        descriptor, temporary = tempfile.mkstemp(dir=folder, prefix=".", suffix=f".{os.path.basename(dest)}")
+        temporary = files.staged(dest, data, mode, ids)
         try:
-            with os.fdopen(descriptor, "wb") as file:
-                file.write(data)
-                file.flush()
-                os.fsync(file.fileno())
-            os.chown(temporary, *ids)
-            os.chmod(temporary, mode)
             if entry["validate"] and old != data:
                 code, out, err = self._module.run_command(entry["validate"].replace("%s", temporary))
                 if code != 0:
                     self._module.fail_json(
                         msg=f"{dest} was not changed, `{entry['validate']}` refuses it: {(err or out).strip()}"
                     )
+            if old and entry["same_as"] == hashlib.sha256(old).hexdigest():
+                os.utime(temporary, ns=(now.st_atime_ns, now.st_mtime_ns))
             self._changes(dest)
             os.replace(temporary, dest)
             if entry["audit"] and old != data:

@@ -3,19 +3,17 @@
 
 from __future__ import annotations
 
-import base64
 import functools
-import http.client
-import json
 import os
-import ssl
 import time
 from collections.abc import Callable
-from contextlib import closing, suppress
+from contextlib import suppress
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.freehold.platform.plugins.module_utils.enabling import enable
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.etcd import Etcd, RefusedError, key_range
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import attempts, wait_for
+from ansible_collections.freehold.platform.plugins.module_utils.systemd_units import Unit, enable
 
 DOCUMENTATION = r"""
 module: etcd_member
@@ -67,59 +65,8 @@ did: {description: Changes that were made, as text., type: list, returned: alway
 """
 
 READ_WRITE = "READWRITE"
-
-
-class ApiError(Exception):
-    """etcd answered with an error."""
-
-
-class Gateway:
-    """A client of etcd's JSON gateway, with this member's certificate and, after the login, a token."""
-
-    def __init__(self, connection: dict[str, Any]) -> None:
-        self._addresses: dict[str, str] = connection["members"]
-        self._port: int = connection["client_port"]
-        self._tls = ssl.create_default_context(cafile=connection["ca_file"])
-        self._tls.load_cert_chain(connection["certificate"], connection["key"])
-        self._token = ""
-
-    def _ask(self, member: str, method: str, path: str, body: str | None, timeout: float) -> tuple[int, str]:
-        headers = {"Content-Type": "application/json"} | ({"Authorization": self._token} if self._token else {})
-        address = self._addresses[member]
-        with closing(http.client.HTTPSConnection(address, self._port, timeout=timeout, context=self._tls)) as line:
-            line.request(method, path, body, headers)
-            answer = line.getresponse()
-            return answer.status, answer.read().decode(errors="replace")
-
-    def post(self, member: str, path: str, body: dict[str, Any] | None = None) -> dict[str, Any]:
-        """Return a member's answer. Raise ApiError with its error message, or OSError if it does not answer."""
-        status, text = self._ask(member, "POST", path, json.dumps(body or {}), timeout=10)
-        try:
-            result: dict[str, Any] = json.loads(text)
-        except ValueError as error:
-            raise ApiError(f"HTTP {status}: {text}") from error
-        if status != 200:
-            raise ApiError(result.get("error", text))
-        return result
-
-    def is_healthy(self, member: str) -> bool:
-        """Return whether a member takes part in the cluster. etcd finds out by a read of its own."""
-        try:
-            status, text = self._ask(member, "GET", "/health", None, timeout=3)
-            return status == 200 and json.loads(text).get("health") == "true"
-        except (OSError, http.client.HTTPException, ValueError):
-            return False
-
-    def authenticate(self, member: str, user: str, password: str) -> bool:
-        """Log in. Return whether authentication is enabled, and raise ApiError if etcd refuses the password."""
-        self._token = ""
-        try:
-            self._token = self.post(member, "/v3/auth/authenticate", {"name": user, "password": password})["token"]
-        except ApiError as error:
-            if "authentication is not enabled" in str(error):
-                return False
-            raise
-        return True
+UNIT = Unit("etcd.service")
+REQUEST_SECONDS = 10
 
 
 class Member:
@@ -136,28 +83,19 @@ class Member:
         self._deadline = time.monotonic() + self._timeout
         self.did: list[str] = []
         self.has_data = os.path.isdir(os.path.join(self._connection["data_dir"], "member"))
-        self.is_running = self._systemctl("is-active", "--quiet") == 0
+        self.is_running = UNIT.is_("active")
+        self._etcd = Etcd(self._connection, REQUEST_SECONDS)
+        self._at = {name: f"{address}:{self._connection['client_port']}" for name, address in self._members.items()}
 
-    @functools.cached_property
-    def _gateway(self) -> Gateway:
-        return Gateway(self._connection)
+    def _post(self, member: str, path: str, body: dict[str, Any] | None = None) -> dict[str, Any]:
+        return self._etcd.post(self._at[member], path, body)
 
-    def _systemctl(self, *words: str) -> int:
-        code: int = self._module.run_command(["systemctl", *words, "etcd.service"])[0]
-        return code
-
-    def _must(self, *words: str) -> None:
-        self._module.run_command(["systemctl", *words, "etcd.service"], check_rc=True)
-
-    def _fail(self, text: str) -> None:
-        self._module.fail_json(msg=f"etcd: {text}", did=self.did)
+    def _is_healthy(self, member: str) -> bool:
+        return self._etcd.is_healthy(self._at[member])
 
     def _wait(self, what: str, holds: Callable[[], bool]) -> None:
-        while not holds():
-            if time.monotonic() > self._deadline:
-                log = self._module.run_command(["journalctl", "-u", "etcd", "-n", "5", "-o", "cat", "--no-pager"])[1]
-                self._fail(f"after {self._timeout} s, {what}. Last lines of its log: {log.strip()}")
-            time.sleep(0.3)
+        if not wait_for(holds, self._deadline - time.monotonic(), 0.3):
+            raise OSError(f"after {self._timeout} s, {what}. Last lines of its log: {UNIT.log()}")
 
     def present(self) -> None:
         """Make this host a running, healthy member."""
@@ -165,7 +103,7 @@ class Member:
             self.did.append("formed a new cluster" if self._params["may_found"] else "joined the cluster")
         elif not self.is_running:
             self.did.append("started")
-        if self._systemctl("is-enabled", "--quiet") != 0:
+        if not UNIT.is_("enabled"):
             self.did.append("enabled")
         if self._module.check_mode:
             if not self.is_running:
@@ -177,7 +115,7 @@ class Member:
 
     def _start(self) -> None:
         if "enabled" in self.did:
-            enable(self._module, "etcd.service")
+            enable(UNIT.name)
         join_file = self._params["join_file"]
         if not self.has_data:
             cluster = self._members if self._params["may_found"] else self._take_place()
@@ -189,10 +127,10 @@ class Member:
                 file.write(f"ETCD_INITIAL_CLUSTER_TOKEN={self._params['token']}\n")
         if not self.is_running:
             # etcd reports to systemd only once it has a quorum, and the other hosts are still starting.
-            self._must("--no-block", "start")
+            UNIT.must("--no-block", "start")
         self._wait(
             f"{self._name} is not healthy (a quorum of {', '.join(sorted(self._members))} must run)",
-            lambda: self._gateway.is_healthy(self._name),
+            lambda: self._is_healthy(self._name),
         )
         if not self.has_data:
             os.unlink(join_file)
@@ -206,58 +144,59 @@ class Member:
         The lost member's votes were lost with its data, so its identity must not be used again.
         """
         mine = self._peer_url(self._members[self._name])
-        answers = [name for name in self._others if self._gateway.is_healthy(name)]
+        answers = [name for name in self._others if self._is_healthy(name)]
         if not answers:
-            self._fail(
+            raise OSError(
                 f"{self._name} has no data, and none of {', '.join(self._others)} answers. At least one of them has "
                 "data or was left out of this run, so no new cluster is formed. Start etcd on those hosts first."
             )
         peer = answers[0]
         self._root(peer)
-        while True:
-            try:
-                for member in self._gateway.post(peer, "/v3/cluster/member/list")["members"]:
-                    if mine in member["peerURLs"]:
-                        self._gateway.post(peer, "/v3/cluster/member/remove", {"ID": member["ID"]})
-                        self.did.append(f"removed the lost member {member['ID']}")
-                members = self._gateway.post(peer, "/v3/cluster/member/add", {"peerURLs": [mine]})["members"]
-                break
-            except ApiError as error:
-                # Members join one after another: etcd accepts the next one only when the last one has started.
-                if "unhealthy" not in str(error) or time.monotonic() > self._deadline:
-                    self._fail(f"{peer} refused to add {self._name} to the cluster: {error}")
-                time.sleep(1)
         urls = {self._peer_url(address): name for name, address in self._members.items()}
         cluster = {}
-        for member in members:
+        for member in self._add(peer, mine):
             url = member["peerURLs"][0]
             cluster[member.get("name") or urls.get(url, "")] = url.split("//")[1].rsplit(":", 1)[0]
         return cluster
 
+    def _add(self, peer: str, url: str) -> list[dict[str, Any]]:
+        """Add a member instead of any other with this URL, and return all members."""
+        for _ in attempts(self._deadline - time.monotonic(), 1):
+            try:
+                for member in self._post(peer, "/v3/cluster/member/list")["members"]:
+                    if url in member["peerURLs"]:
+                        self._post(peer, "/v3/cluster/member/remove", {"ID": member["ID"]})
+                        self.did.append(f"removed the lost member {member['ID']}")
+                return list(self._post(peer, "/v3/cluster/member/add", {"peerURLs": [url]})["members"])
+            except RefusedError as error:
+                # Members join one after another: etcd accepts the next one only when the last one has started.
+                if "unhealthy" not in (reason := str(error)):
+                    break
+        raise RefusedError(f"{peer} refused to add {self._name} to the cluster: {reason}")
+
     def _root(self, member: str) -> bool:
         for password in self._params["other_root_passwords"]:
-            with suppress(ApiError):
-                return self._gateway.authenticate(member, "root", password)
+            with suppress(RefusedError):
+                return self._etcd.log_in(self._at[member], "root", password)
         try:
-            return self._gateway.authenticate(member, "root", self._params["root_password"])
-        except ApiError as error:
-            self._fail(
+            return self._etcd.log_in(self._at[member], "root", self._params["root_password"])
+        except RefusedError as error:
+            raise OSError(
                 f"{member} refuses the user root with etcd_root_password: {error}. Set the variable to the cluster's "
                 "password, or change that one with `etcdctl user passwd root`."
-            )
-        return False
+            ) from error
 
     def _call(self, word: str, path: str, body: dict[str, Any]) -> None:
         self.did.append(word)
         if not self._module.check_mode:
-            self._gateway.post(self._name, path, body)
+            self._post(self._name, path, body)
 
     def _users(self) -> None:
         """Create, change and remove users and roles, and enable authentication."""
         self._change_root_password()
         enabled = self._root(self._name)
-        users = set(self._gateway.post(self._name, "/v3/auth/user/list").get("users", []))
-        roles = set(self._gateway.post(self._name, "/v3/auth/role/list").get("roles", []))
+        users = set(self._post(self._name, "/v3/auth/user/list").get("users", []))
+        roles = set(self._post(self._name, "/v3/auth/role/list").get("roles", []))
         for user in self._params["users"]:
             self._role(user["name"], user["prefix"], user["access"], known=user["name"] in roles)
             self._user(user["name"], user["password"], user["name"], known=user["name"] in users, enabled=enabled)
@@ -278,12 +217,10 @@ class Member:
             self._call("set the password of root", "/v3/auth/user/changepw", {"name": "root", "password": password})
 
     def _role(self, name: str, prefix: str, access: str, *, known: bool) -> None:
-        start = prefix.encode()
-        key, end = (base64.b64encode(part).decode() for part in (start, start[:-1] + bytes([start[-1] + 1])))
-        permission = {"key": key, "range_end": end} | ({} if access == "read" else {"permType": READ_WRITE})
+        permission = key_range(prefix) | ({} if access == "read" else {"permType": READ_WRITE})
         now: list[dict[str, str]] = []
         if known:
-            now = self._gateway.post(self._name, "/v3/auth/role/get", {"role": name}).get("perm", [])
+            now = self._post(self._name, "/v3/auth/role/get", {"role": name}).get("perm", [])
         else:
             self._call(f"created the role {name}", "/v3/auth/role/add", {"name": name})
         if permission not in now:
@@ -298,7 +235,7 @@ class Member:
         if not known:
             self._call(f"created the user {name}", "/v3/auth/user/add", {"name": name, "password": password})
         else:
-            held = self._gateway.post(self._name, "/v3/auth/user/get", {"name": name}).get("roles", [])
+            held = self._post(self._name, "/v3/auth/user/get", {"name": name}).get("roles", [])
             if not enabled or not self._takes(name, password):
                 self._call(
                     f"set the password of {name}", "/v3/auth/user/changepw", {"name": name, "password": password}
@@ -311,8 +248,8 @@ class Member:
 
     def _takes(self, name: str, password: str) -> bool:
         try:
-            return Gateway(self._connection).authenticate(self._name, name, password)
-        except ApiError as error:
+            return Etcd(self._connection, REQUEST_SECONDS).log_in(self._at[self._name], name, password)
+        except RefusedError as error:
             if "authentication failed" not in str(error):
                 raise
             return False
@@ -324,15 +261,14 @@ class Member:
             return
         self._wait(
             "the other members are not healthy, so this one is not restarted",
-            lambda: all(self._gateway.is_healthy(name) for name in self._others),
+            lambda: all(self._is_healthy(name) for name in self._others),
         )
         if self.is_running and self._others:
             self._root(self._name)
-            status = self._gateway.post(self._name, "/v3/maintenance/status")
-            if status.get("leader") == status["header"]["member_id"]:
-                self._give_away(status["leader"])
-        self._must("restart")
-        self._wait(f"{self._name} is not healthy", lambda: self._gateway.is_healthy(self._name))
+            if successor := self._etcd.hand_over(self._at[self._name]):
+                self.did.insert(0, f"moved the leadership to {successor}")
+        UNIT.must("restart")
+        self._wait(f"{self._name} is not healthy", lambda: self._is_healthy(self._name))
         if self._others:
             self._root(self._name)  # it has forgotten who was logged in
             self._wait(f"{self._name} has not caught up", self._has_caught_up)
@@ -340,23 +276,16 @@ class Member:
     def whole(self) -> None:
         """Wait until every member is healthy."""
         for name in sorted(self._members):
-            self._wait(f"{name} is not healthy", functools.partial(self._gateway.is_healthy, name))
+            self._wait(f"{name} is not healthy", functools.partial(self._is_healthy, name))
 
     def _has_caught_up(self) -> bool:
         try:
             return self._applied(self._name) >= self._applied(self._others[0]) - 100
-        except ApiError:  # the other member does not know of the login yet
+        except RefusedError:  # the other member does not know of the login yet
             return False
 
     def _applied(self, member: str) -> int:
-        return int(self._gateway.post(member, "/v3/maintenance/status")["raftAppliedIndex"])
-
-    def _give_away(self, leader: str) -> None:
-        for member in self._gateway.post(self._name, "/v3/cluster/member/list", {"linearizable": False})["members"]:
-            if member["ID"] != leader and not member.get("isLearner"):
-                self._gateway.post(self._name, "/v3/maintenance/transfer-leadership", {"targetID": member["ID"]})
-                self.did.insert(0, f"moved the leadership to {member['name']}")
-                return
+        return int(self._post(member, "/v3/maintenance/status")["raftAppliedIndex"])
 
 
 def main() -> None:
@@ -406,7 +335,7 @@ def main() -> None:
             member.restarted()
         elif module.params["state"] == "whole":
             member.whole()
-    except (ApiError, OSError, http.client.HTTPException) as error:
+    except OSError as error:
         module.fail_json(msg=f"etcd: {error}", did=member.did)
     module.exit_json(changed=bool(member.did), data=member.has_data, running=member.is_running, did=member.did)
 

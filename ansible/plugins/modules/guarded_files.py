@@ -4,15 +4,17 @@
 from __future__ import annotations
 
 import base64
+import math
 import os
 import shlex
 import shutil
 import stat
-import tempfile
-import time
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent import files
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.processes import succeeds
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import wait_while
 from ansible_collections.freehold.platform.plugins.module_utils.login import login
 
 DOCUMENTATION = r"""
@@ -97,7 +99,8 @@ class Change:
         changed = [file for file in self._files if self._differs(file)]
         if not changed and in_force and not os.path.exists(self._previous):
             return {"changed": False}
-        result = {"changed": True, "diff": [self._diff(file) for file in changed]}
+        diffs = [files.diff(file["dest"], self._read(file["dest"]), file["content"]) for file in changed]
+        result = {"changed": True, "diff": diffs}
         if self._module.check_mode:
             return result
         new = {file["dest"]: self._written(file) for file in self._files}
@@ -156,24 +159,9 @@ class Change:
             self._read(file["dest"]) != file["content"] or stat.S_IMODE(os.stat(file["dest"]).st_mode) != file["mode"]
         )
 
-    def _diff(self, file: dict[str, Any]) -> dict[str, str]:
-        return {
-            "before_header": file["dest"],
-            "after_header": file["dest"],
-            "before": (self._read(file["dest"]) or b"").decode(errors="replace"),
-            "after": file["content"].decode(errors="replace"),
-        }
-
     def _written(self, file: dict[str, Any]) -> str:
         """Write the new file next to the old one and return its path; fail if it is not valid."""
-        _make_folder(os.path.dirname(file["dest"]))
-        # The name starts with a dot, so that daemons which read the folder skip it.
-        descriptor, temporary = tempfile.mkstemp(dir=os.path.dirname(file["dest"]), prefix=".")
-        with os.fdopen(descriptor, "wb") as new:
-            new.write(file["content"])
-            new.flush()
-            os.fsync(new.fileno())
-        os.chmod(temporary, file["mode"])
+        temporary = files.staged(file["dest"], file["content"], file["mode"])
         code, out, error = self._shell((file["validate"] or "true").replace("%s", temporary))
         if code:
             os.unlink(temporary)
@@ -183,7 +171,7 @@ class Change:
 
     def _save(self, *, in_force: bool) -> None:
         """Save the previous files, with the script that restores them."""
-        _make_folder(HOME)
+        files.make_folder(HOME)
         folder = f"{self._previous}.new"
         shutil.rmtree(folder, ignore_errors=True)
         os.mkdir(folder, 0o700)
@@ -199,9 +187,7 @@ class Change:
                 command = self._parameters["apply"]
             else:
                 script.append(f"rm -f {dest}")
-        with open(f"{folder}/restore", "w", encoding="utf-8") as new:
-            new.write("\n".join([*script, command, f"rm -rf {restored}", ""]))
-        os.chmod(f"{folder}/restore", 0o700)
+        files.write(f"{folder}/restore", "\n".join([*script, command, f"rm -rf {restored}", ""]), 0o700)
         os.rename(folder, self._previous)
 
     def _start_timer(self) -> None:
@@ -212,16 +198,7 @@ class Change:
     def _stop_timer(self) -> None:
         """Stop the timer. If it has just elapsed, wait until the previous files are restored."""
         self._module.run_command(["systemctl", "stop", f"{self._unit}.timer"])  # fails if the timer has elapsed
-        while self._module.run_command(["systemctl", "is-active", "--quiet", f"{self._unit}.service"])[0] == 0:
-            time.sleep(POLL_SECONDS)
-
-
-def _make_folder(path: str) -> None:
-    """Create a folder and its missing parents, readable for all users whatever the umask is."""
-    if not os.path.isdir(path):
-        _make_folder(os.path.dirname(path))
-        os.mkdir(path)
-        os.chmod(path, 0o755)  # noqa: S103  (services read their own files below it)
+        wait_while(lambda: succeeds("systemctl", "is-active", f"{self._unit}.service"), math.inf, POLL_SECONDS)
 
 
 def main() -> None:

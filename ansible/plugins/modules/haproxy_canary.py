@@ -3,17 +3,14 @@
 
 from __future__ import annotations
 
-import csv
-import io
 import json
 import math
 import os
-import socket
 import time
-from contextlib import closing
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.haproxy import Haproxy
 
 DOCUMENTATION = r"""
 module: haproxy_canary
@@ -69,11 +66,7 @@ ERRORS = ("hrsp_5xx", "econ", "eresp")
 FAILURES = (*ERRORS, "wretr")
 
 
-class RefusedError(Exception):
-    """HAProxy refused a command."""
-
-
-class Figures:
+class Metrics:
     """Requests, failures and response times of one host, or of all others."""
 
     def __init__(self, requests: int = 0, failed: int = 0, errors: int = 0) -> None:
@@ -98,7 +91,7 @@ def explained(requests: int, share: float) -> float:
     return requests * share + DEVIATIONS * math.sqrt(requests * share * (1 - share))
 
 
-def failing(host: Figures, others: Figures) -> str:
+def failing(host: Metrics, others: Metrics) -> str:
     """Return why the host fails more requests than the others, or an empty text."""
     share = others.failed / max(others.requests, 1) + SHARE
     if host.failed < FEWEST_FAILED or host.failed <= explained(host.requests, share):
@@ -106,7 +99,7 @@ def failing(host: Figures, others: Figures) -> str:
     return f"{host.failed} of {host.requests} requests failed, on the others {others.failed} of {others.requests}"
 
 
-def slow(host: Figures, others: Figures) -> str:
+def slow(host: Metrics, others: Metrics) -> str:
     """Return why the host is slower than the others, or an empty text."""
     times, more = SLOWER
     limit = times * others.p99_ms + more
@@ -117,28 +110,16 @@ def slow(host: Figures, others: Figures) -> str:
     return f"{said}; {late} took more than {limit:.0f} ms"
 
 
-class Edge:
+class Edge(Haproxy):
     """The HAProxy of an edge host."""
 
     def __init__(self, module: AnsibleModule) -> None:
+        super().__init__(SOCKET)
         self._module = module
-
-    def _ask(self, command: str) -> str:
-        with closing(socket.socket(socket.AF_UNIX)) as line:
-            line.settimeout(5)
-            line.connect(SOCKET)
-            line.sendall(f"{command}\n".encode())
-            return b"".join(iter(lambda: line.recv(65536), b"")).decode().strip()
-
-    def _tell(self, command: str) -> None:
-        answer = self._ask(command)
-        if answer:
-            raise RefusedError(f"HAProxy refuses `{command}`: {answer}")
 
     def _servers(self) -> list[dict[str, str]]:
         """Return the statistics of each host in each backend, without its backup entries (`-unasked`)."""
-        rows = csv.DictReader(io.StringIO(self._ask("show stat").removeprefix("# ")))
-        return [row for row in rows if row.get("type") == "2" and not row["svname"].endswith("-unasked")]
+        return [row for row in self.statistics() if row.get("type") == "2" and not row["svname"].endswith("-unasked")]
 
     def _of(self, service: str) -> list[dict[str, str]]:
         # The name of a service has no underscore, so the first one ends it.
@@ -148,35 +129,32 @@ class Edge:
         """Give a host exactly this share of the requests of a service."""
         backends = [row["pxname"] for row in self._of(service) if row["svname"] == host]
         if not backends:
-            raise RefusedError(f"{host} is not a host of {service} in the configuration of HAProxy")
+            raise OSError(f"{host} is not a host of {service} in the configuration of HAProxy")
         for backend in backends:
-            self._tell(f"set server {backend}/{host} weight 0")
-        known = {line.split()[1] for line in self._ask(f"show map {MAP}").splitlines() if line}
-        self._tell(f"{'set' if service in known else 'add'} map {MAP} {service} {host}:{percent}")
+            self.tell(f"set server {backend}/{host} weight 0")
+        self.tell(f"{'set' if service in self.keys(MAP) else 'add'} map {MAP} {service} {host}:{percent}")
 
     def end(self) -> bool:
         """Give all hosts equal shares again, and return whether one had another share."""
         tried = [f"{row['pxname']}/{row['svname']}" for row in self._servers() if row["uweight"] == "0"]
-        shares = self._ask(f"show map {MAP}")
-        if shares.startswith("Unknown map"):
-            # HAProxy is still reloading. Its previous configuration, such as that of the package, has no such map.
-            shares = ""
+        # While HAProxy reloads, it may still have a configuration without this map, such as that of the package.
+        shares = self.keys(MAP)
         if not self._module.check_mode:
             for server in tried:
-                self._tell(f"set server {server} weight 100%")
+                self.tell(f"set server {server} weight 100%")
             if shares:
-                self._tell(f"clear map {MAP}")
+                self.tell(f"clear map {MAP}")
         return bool(tried or shares)
 
-    def counted(self, services: list[str], host: str) -> tuple[Figures, Figures]:
+    def counted(self, services: list[str], host: str) -> tuple[Metrics, Metrics]:
         """Return the requests and failures of the host, and of the others, since HAProxy started."""
-        found = (Figures(), Figures())
+        found = (Metrics(), Metrics())
         for row in (row for service in services for row in self._of(service)):
-            figures = found[row["svname"] != host]
+            metrics = found[row["svname"] != host]
             count = {name: int(row.get(name) or 0) for name in (*ANSWERS, *FAILURES)}
-            figures.failed += sum(count[name] for name in FAILURES)
-            figures.errors += sum(count[name] for name in ERRORS)
-            figures.requests += sum(count[name] for name in {*ANSWERS, *FAILURES})
+            metrics.failed += sum(count[name] for name in FAILURES)
+            metrics.errors += sum(count[name] for name in ERRORS)
+            metrics.requests += sum(count[name] for name in {*ANSWERS, *FAILURES})
         return found
 
     def times(self, services: list[str], host: str, since: float) -> tuple[list[int], list[int]]:
@@ -198,29 +176,29 @@ class Edge:
         return found
 
 
-def compared(edge: Edge, services: list[str], host: str, seconds: int) -> tuple[list[Figures], str]:
+def compared(edge: Edge, services: list[str], host: str, seconds: int) -> tuple[list[Metrics], str]:
     """Watch the host and the others for some seconds. Return their results, and why the host did worse."""
     began, before = time.time(), edge.counted(services, host)
     until = time.monotonic() + seconds
 
-    def seen() -> list[Figures]:
+    def seen() -> list[Metrics]:
         now = edge.counted(services, host)
         return [
-            Figures(after.requests - then.requests, after.failed - then.failed, after.errors - then.errors)
+            Metrics(after.requests - then.requests, after.failed - then.failed, after.errors - then.errors)
             for then, after in zip(before, now, strict=True)
         ]
 
-    figures = seen()
-    while not failing(*figures) and (left := until - time.monotonic()) > 0:
+    metrics = seen()
+    while not failing(*metrics) and (left := until - time.monotonic()) > 0:
         time.sleep(min(POLL_SECONDS, left))
-        figures = seen()
-    reason = failing(*figures)
+        metrics = seen()
+    reason = failing(*metrics)
     if not reason and seconds:
         time.sleep(LOGGED_SECONDS)
-        for found, times in zip(figures, edge.times(services, host, began), strict=True):
+        for found, times in zip(metrics, edge.times(services, host, began), strict=True):
             found.times = sorted(times)
-        reason = slow(*figures)
-    return figures, reason
+        reason = slow(*metrics)
+    return metrics, reason
 
 
 def tried(edge: Edge, params: dict[str, Any]) -> dict[str, Any]:
@@ -229,13 +207,13 @@ def tried(edge: Edge, params: dict[str, Any]) -> dict[str, Any]:
     for service in services:
         edge.give(service, host, params["percent"])
     for _ in range(COMPARISONS):
-        figures, reason = compared(edge, services, host, params["seconds"])
-        if not reason or failing(*(Figures(one.requests, one.errors) for one in figures)):
+        metrics, reason = compared(edge, services, host, params["seconds"])
+        if not reason or failing(*(Metrics(one.requests, one.errors) for one in metrics)):
             break
     if reason:
         for service in services:
             edge.give(service, host, 0)
-    return {"host": figures[0].told(), "others": figures[1].told(), "reason": reason}
+    return {"host": metrics[0].told(), "others": metrics[1].told(), "reason": reason}
 
 
 def main() -> None:
@@ -258,7 +236,7 @@ def main() -> None:
         if module.check_mode:
             module.exit_json(changed=True, host={}, others={}, reason="")
         module.exit_json(changed=True, **tried(edge, params))
-    except (OSError, RefusedError) as error:
+    except OSError as error:
         module.fail_json(msg=f"Could not change the shares of the hosts: {error}")
 
 

@@ -9,27 +9,9 @@ from contextlib import closing
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.freehold.platform.plugins.module_utils.draining import statistics, tell, wait_for
-
-DOCUMENTATION = r"""
-module: held_logins
-short_description: Delay the requests to this host's Keycloak
-description:
-  - C(looked) changes nothing.
-  - C(users) delays requests from the edge. Services can still complete the logins that are under way.
-  - C(all) also delays the requests of services, and waits for those that Keycloak has already.
-  - C(released) waits until Keycloak reaches its database, and lets the requests pass.
-  - They also pass after 20 s, so an interrupted run blocks nobody.
-options:
-  state: {type: str, choices: [looked, users, all, released], required: true}
-  socket: {description: Runtime socket of the host proxy., type: path, required: true}
-  port: {description: Keycloak's port on the loopback interface., type: int, required: true}
-  primary: {description: Name of the new primary if there is one., type: str, default: ""}
-"""
-
-RETURN = r"""
-ready: {description: Whether this host has a Keycloak that passes its checks., type: bool, returned: always}
-"""
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.haproxy import Haproxy, NotRunningError
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import wait_for
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.web import send
 
 MAX_SECONDS = 20
 OPEN_REQUEST_SECONDS = 1.5
@@ -41,15 +23,15 @@ DATABASES = "postgres-read-write"
 def keycloak(path: str) -> dict[str, str]:
     """Return the host proxy's statistics of Keycloak; empty if the proxy does not run or does not know it yet."""
     try:
-        rows = statistics(path)
-    except (FileNotFoundError, ConnectionRefusedError):
+        rows = Haproxy(path).statistics()
+    except NotRunningError:
         return {}
     return next((row for row in rows if (row["pxname"], row["svname"]) == ("service-identity", "local")), {})
 
 
 def set_deadline(path: str, name: str, seconds: int) -> None:
     """Set a variable of the host proxy to the time in some seconds."""
-    tell(path, f"experimental-mode on; set var proc.{name} date({seconds})")
+    Haproxy(path).tell(f"experimental-mode on; set var proc.{name} date({seconds})")
 
 
 def hold_users(parameters: dict[str, Any]) -> None:
@@ -71,22 +53,19 @@ def reaches_database(port: int) -> bool:
 
     Each failure removes a closed connection from Keycloak's pool. It opens a new one only when none is left.
     """
-    try:
-        with closing(http.client.HTTPConnection("127.0.0.1", port, timeout=3)) as line:
-            line.request("GET", f"/auth/realms/{uuid.uuid4()}")
-            return line.getresponse().status == http.client.NOT_FOUND
-    except (OSError, http.client.HTTPException):
-        return False
+    with closing(http.client.HTTPConnection("127.0.0.1", port, timeout=3)) as line:
+        return send(line, "GET", f"/auth/realms/{uuid.uuid4()}")[0] == http.client.NOT_FOUND
 
 
 def release(parameters: dict[str, Any]) -> None:
     """Let all requests pass as soon as Keycloak can answer them."""
     path, primary = parameters["socket"], parameters["primary"]
     # The proxy's own checks would take up to three seconds more.
-    for row in statistics(path) if primary else []:
+    for row in Haproxy(path).statistics() if primary else []:
         if row["pxname"] == DATABASES and row["svname"] not in ("FRONTEND", "BACKEND"):
-            tell(path, f"set server {DATABASES}/{row['svname']} health {'up' if row['svname'] == primary else 'down'}")
-    works = wait_for(lambda: reaches_database(parameters["port"]), MAX_SECONDS / 2, pause=0.05)
+            health = "up" if row["svname"] == primary else "down"
+            Haproxy(path).tell(f"set server {DATABASES}/{row['svname']} health {health}")
+    works = wait_for(lambda: reaches_database(parameters["port"]), MAX_SECONDS / 2, pause=0.05, despite=OSError)
     set_deadline(path, "identity_trusted", TRUST_SECONDS if works else 0)
     set_deadline(path, "services_held", 0)
     set_deadline(path, "users_held", 0)

@@ -7,72 +7,50 @@ import time
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.freehold.platform.plugins.module_utils.draining import (
-    allow_new_connections,
-    clients,
-    no_new_connections,
-    run,
-    statistics,
-    tell,
-    wait_for,
-)
-
-DOCUMENTATION = r"""
-module: host_traffic
-short_description: Drain the services behind a host proxy, or a port
-description:
-  - C(drained) tells the edges to send all services' requests to other hosts, and waits for the open ones.
-  - C(serving) undoes that, and waits until the services in C(awaited) are ready.
-  - C(closed) refuses new connections to C(port), waits for the open ones, and stops C(unit).
-options:
-  state: {type: str, choices: [drained, serving, closed], required: true}
-  socket: {description: Runtime socket of the host proxy., type: path}
-  announce_seconds: {description: Time until every proxy has checked this host., type: int, default: 0}
-  awaited: {description: Names of services., type: list, elements: str, default: []}
-  port: {type: int}
-  unit: {type: str}
-  timeout: {description: Maximum number of seconds for the wait., type: int, required: true}
-"""
+from ansible_collections.freehold.platform.plugins.module_utils import draining
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.haproxy import Haproxy
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.processes import run
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import wait_for, wait_while
 
 PREFIX = "service-"
 
 
-def backends(path: str) -> dict[str, dict[str, str]]:
+def backends(proxy: Haproxy) -> dict[str, dict[str, str]]:
     """Return the statistics of each service."""
-    rows = [row for row in statistics(path) if row["svname"] == "BACKEND" and row["pxname"].startswith(PREFIX)]
+    rows = [row for row in proxy.statistics() if row["svname"] == "BACKEND" and row["pxname"].startswith(PREFIX)]
     return {row["pxname"].removeprefix(PREFIX): row for row in rows}
 
 
 def drain(parameters: dict[str, Any]) -> None:
     """Announce the drain, and wait for open requests. Streams do not end by themselves; their clients connect again."""
-    path = parameters["socket"]
-    for name in backends(path):
-        tell(path, f"add map virt@draining {name} 1")
+    proxy = Haproxy(parameters["socket"])
+    for name in backends(proxy):
+        proxy.tell(f"add map virt@draining {name} 1")
     time.sleep(parameters["announce_seconds"])
-    wait_for(lambda: all(row["scur"] == "0" for row in backends(path).values()), parameters["timeout"])
+    wait_for(lambda: all(row["scur"] == "0" for row in backends(proxy).values()), parameters["timeout"])
 
 
 def serve(parameters: dict[str, Any]) -> None:
     """End the announcement, and wait until the services have passed a check."""
-    path = parameters["socket"]
-    allow_new_connections()
+    proxy = Haproxy(parameters["socket"])
+    draining.allow_new_connections()
     # Without a service, the proxy has no such map.
-    if backends(path):
-        tell(path, "clear map virt@draining")
+    if backends(proxy):
+        proxy.tell("clear map virt@draining")
 
     def missing() -> list[str]:
-        ready = {row["pxname"] for row in statistics(path) if "L7OK" in row["check_status"]}
+        ready = {row["pxname"] for row in proxy.statistics() if "L7OK" in row["check_status"]}
         return [name for name in parameters["awaited"] if PREFIX + name not in ready]
 
-    if not wait_for(lambda: not missing(), parameters["timeout"], pause=1):
-        raise OSError(f"{', '.join(missing())} is not ready after {parameters['timeout']} s")
+    if names := wait_while(missing, parameters["timeout"], pause=1):
+        raise OSError(f"{', '.join(names)} is not ready after {parameters['timeout']} s")
 
 
 def close(parameters: dict[str, Any]) -> None:
     """Stop a unit after the last connection to its port."""
     ports = [parameters["port"]]
-    with no_new_connections(ports, "reject with tcp reset"):
-        wait_for(lambda: not clients(ports), parameters["timeout"])
+    with draining.no_new_connections(ports, "reject with tcp reset"):
+        wait_for(lambda: not draining.clients(ports), parameters["timeout"])
         run("systemctl", "stop", parameters["unit"])
 
 

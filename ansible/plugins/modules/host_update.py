@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import math
 import os
 import time
 from collections.abc import Callable
@@ -12,44 +13,16 @@ from pathlib import Path
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.freehold.platform.plugins.module_utils.pending_updates import (
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent import files
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.host.updates import (
     REBOOT,
     RESTART,
     UNFINISHED,
     pending,
     restart_reasons,
 )
-
-DOCUMENTATION = r"""
-module: host_update
-short_description: The steps of an update that do not depend on the parts of a host
-description:
-  - C(looked) downloads apt's lists, also in check mode, and returns what waits. It records a C(request) on the host,
-    so that a later run continues with the hosts that have not restarted yet.
-  - C(prepared) downloads the packages, and records which of C(units) run. From then on the update counts as unfinished.
-  - C(installed) stops these units and installs the packages. They cannot start a stopped service meanwhile. apt runs in
-    a unit of its own, so a lost connection does not interrupt it. Changed configuration files are kept.
-  - C(started) completes an interrupted installation, and starts the recorded units.
-  - C(finished) fails unless they all run, and removes the record.
-options:
-  state: {type: str, choices: [looked, prepared, installed, started, finished], required: true}
-  request: {description: What to do even if no update needs it., type: str, choices: ["", restart, reboot]}
-  install: {description: Whether to look for packages., type: bool, default: true}
-  drain: {description: Whether the host stays out of service afterwards., type: bool, default: false}
-  packages: {description: Version of each package to install., type: dict}
-  units:
-    description: Patterns of units, in lists. The units of a list are stopped together, one list after the other.
-    type: list
-    elements: list
-"""
-
-RETURN = r"""
-packages: {description: "Pending packages, each with C(installed), C(version), C(security).", type: dict}
-versions: {description: Installed versions of the packages that depend on those of other hosts., type: dict}
-reasons: {description: Why the host must restart. After C(installed), why it must reboot., type: list}
-unfinished: {description: Whether an earlier update of this host was interrupted., type: bool}
-drained: {description: Whether an operator has taken this host out of service., type: bool}
-"""
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.processes import run
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import attempts, wait_while
 
 INSTALLATION = "freehold-update.service"
 # Exists from a drain until the host is back.
@@ -89,32 +62,27 @@ class Host:
 
     def _download_lists(self) -> None:
         """Download apt's lists. Old ones would hide updates, so a source that does not answer is an error."""
-        give_up = time.monotonic() + LOCK_SECONDS
         command = ["nice", "-n", "19", *APT, "--error-on=any", "update"]
-        while True:
+        for _ in attempts(LOCK_SECONDS, 5):
             code, _, err = self._module.run_command(command, environ_update={"LC_ALL": "C"})
             if not code:
                 return
             # apt waits for the lock of dpkg, but not for that of its lists.
-            if "Could not get lock" not in err or time.monotonic() > give_up:
-                raise OSError(f"apt-get update: {err.strip()}")
-            time.sleep(5)
+            if "Could not get lock" not in err:
+                break
+        raise OSError(f"apt-get update: {err.strip()}")
 
     def prepared(self) -> dict[str, Any]:
         """Download the packages, and record the units that run."""
         if self._parameters["packages"]:
-            self._run("nice", "-n", "19", *self._install, "--download-only")
+            run("nice", "-n", "19", *self._install, "--download-only")
         running = [self._running(patterns) for patterns in self._parameters["units"]]
         if units := [unit for stage in running for unit in stage]:
             # These stop with them, and do not always start with them.
-            tied = self._run("systemctl", "show", "--value", "--property=ConsistsOf,BoundBy,RequiredBy", *units)
+            tied = run("systemctl", "show", "--value", "--property=ConsistsOf,BoundBy,RequiredBy", *units)
             running.append(self._running(sorted(set(tied.split()) - set(units)), "active"))
         os.makedirs(os.path.dirname(UNFINISHED), exist_ok=True)
-        with open(f"{UNFINISHED}.new", "w", encoding="utf-8") as file:
-            json.dump(running, file)
-            file.flush()
-            os.fsync(file.fileno())
-        os.replace(f"{UNFINISHED}.new", UNFINISHED)
+        files.replace(UNFINISHED, json.dumps(running))
         if self._parameters["drain"]:
             DRAINED.touch()
         return {"changed": True}
@@ -124,7 +92,7 @@ class Host:
         for patterns in self._parameters["units"]:
             # By pattern, because the number of replicas may have changed since the record.
             if units := self._running(patterns):
-                self._run("systemctl", "stop", *units)
+                run("systemctl", "stop", *units)
         if self._parameters["packages"]:
             self._mask("mask")
             self._detached(*self._install, *(f"--option=Dpkg::Options::={option}" for option in KEEP_FILES))
@@ -133,10 +101,9 @@ class Host:
 
     def started(self) -> dict[str, Any]:
         """Complete the installation, and start the units."""
-        while self._running([INSTALLATION]):
-            time.sleep(1)
+        wait_while(lambda: self._running([INSTALLATION]), math.inf, 1)
         try:
-            if self._run("dpkg", "--audit") or os.listdir("/var/lib/dpkg/updates"):
+            if run("dpkg", "--audit") or os.listdir("/var/lib/dpkg/updates"):
                 self._mask("mask")
                 self._detached("dpkg", *KEEP_FILES, "--configure", "--pending")
         finally:
@@ -144,7 +111,7 @@ class Host:
             self._mask("unmask")
             if units := self._recorded():
                 self._module.run_command(["systemctl", "reset-failed", *units])
-                self._run("systemctl", "start", *units)
+                run("systemctl", "start", *units)
         return {"changed": True}
 
     def finished(self) -> dict[str, Any]:
@@ -165,27 +132,21 @@ class Host:
     def _running(self, patterns: list[str], states: str = "active,activating,reloading") -> list[str]:
         if not patterns:
             return []
-        listed = self._run("systemctl", "list-units", f"--state={states}", "--output=json", *patterns)
+        listed = run("systemctl", "list-units", f"--state={states}", "--output=json", *patterns)
         return [line["unit"] for line in json.loads(listed)]
 
     def _mask(self, verb: str) -> None:
         """Keep the scripts of packages from starting the recorded units, or allow it again. A boot allows it, too."""
         if units := [unit for unit in self._recorded() if unit.endswith(".service") and "@" not in unit]:
-            self._run("systemctl", verb, "--runtime", "--quiet", *units)
+            run("systemctl", verb, "--runtime", "--quiet", *units)
 
     def _detached(self, *command: str) -> None:
         """Run a command in a unit of its own, and wait for it."""
         since = f"--since=@{time.time():.0f}"
         options = [f"--unit={INSTALLATION}", "--wait", "--collect", "--quiet", "--nice=10", "--property=CPUWeight=50"]
         if self._module.run_command(["systemd-run", *options, *(f"--setenv={one}" for one in QUIET), *command])[0]:
-            log = self._run("journalctl", f"--unit={INSTALLATION}", since, "--lines=20", "--output=cat", "--no-pager")
+            log = run("journalctl", f"--unit={INSTALLATION}", since, "--lines=20", "--output=cat", "--no-pager")
             raise OSError(f"{command[0]} failed:\n{log}")
-
-    def _run(self, *command: str) -> str:
-        code, out, err = self._module.run_command(list(command), expand_user_and_vars=False)
-        if code:
-            raise OSError(f"{' '.join(command)}: {(err or out).strip()}")
-        return str(out).strip()
 
 
 STATES: dict[str, Callable[[Host], dict[str, Any]]] = {

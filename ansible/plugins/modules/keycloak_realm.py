@@ -4,16 +4,16 @@
 from __future__ import annotations
 
 import json
-import time
 from collections.abc import Callable
 from contextlib import suppress
 from http import HTTPStatus
 from typing import Any
-from urllib.error import HTTPError, URLError
+from urllib.error import HTTPError
 from urllib.parse import quote, urlencode
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.urls import open_url
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import retried
 from ansible_collections.freehold.platform.plugins.module_utils.keycloak_keys import STEPS, Keys, Rotation
 from ansible_collections.freehold.platform.plugins.module_utils.keycloak_operators import Operators
 from ansible_collections.freehold.platform.plugins.module_utils.keycloak_second_factor import SecondFactor
@@ -335,16 +335,10 @@ def wait_until_ready(url: str, seconds: int) -> None:
     Raises:
         TimeoutError: it was not ready in time.
     """
-    until = time.monotonic() + seconds
-    while True:
-        try:
-            open_url(url, timeout=5, use_proxy=False).close()
-        except (URLError, OSError) as error:
-            if time.monotonic() > until:
-                raise TimeoutError(f"Keycloak is not ready after {seconds} s ({error}).") from error
-            time.sleep(0.5)
-        else:
-            return
+    try:
+        retried(lambda: open_url(url, timeout=5, use_proxy=False).close(), seconds, 0.5, despite=OSError)
+    except OSError as error:
+        raise TimeoutError(f"Keycloak is not ready after {seconds} s ({error}).") from error
 
 
 def run(module: AnsibleModule, fail: Callable[..., None]) -> None:
@@ -379,8 +373,8 @@ def run(module: AnsibleModule, fail: Callable[..., None]) -> None:
             rotation.advance(keys["step"] or STEPS[-1], wait=bool(keys["step"]) and not module.check_mode)
     except TimeoutError as error:
         advice = "try again" if asked["invited"] else "raise keycloak_start_seconds"
-        fail(msg=f"{error} `make logs SERVICE=keycloak` shows why. If it only needs more time, {advice}.")
-    except (KeycloakError, URLError, OSError, ValueError) as error:
+        fail(msg=f"{error} `freehold logs keycloak` shows why. If it only needs more time, {advice}.")
+    except (KeycloakError, OSError, ValueError) as error:
         fail(msg=str(error))
     else:
         module.exit_json(changed=bool(master.done + realm.done), done=master.done + realm.done)

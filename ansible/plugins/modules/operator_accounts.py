@@ -12,6 +12,9 @@ from pathlib import Path
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent import files
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.processes import run, succeeds
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import wait_while
 
 DOCUMENTATION = r"""
 module: operator_accounts
@@ -71,9 +74,9 @@ class Host:
         for name, person in self._people.items():
             is_new = name not in known or person["role"] != self._role(known[name])
             if is_new and self._do(f"added {name} to {person['role']}"):
-                self._run("groupadd", "--force", GROUP)
+                run("groupadd", "--force", GROUP)
                 options = [f"--gid={GROUP}", f"--comment={name},,,,{person['role']}", "--shell=/bin/bash"]
-                self._run("useradd", "--create-home", "--password=*", *options, name)
+                run("useradd", "--create-home", "--password=*", *options, name)
             if not (is_new and self._module.check_mode):
                 self._write_keys(person)
 
@@ -87,9 +90,6 @@ class Host:
             syslog.syslog(f"freehold-audit operators: {what}")
         return not self._module.check_mode
 
-    def _run(self, *command: str) -> None:
-        self._module.run_command(list(command), check_rc=True)
-
     def _write_sudoers(self) -> None:
         text = "".join(
             f'"{name}" ALL=(ALL) NOPASSWD: ALL\n'
@@ -99,10 +99,8 @@ class Host:
         )
         if MARK + text != (SUDOERS.read_text("utf-8") if SUDOERS.exists() else MARK) and self._do("changed sudo"):
             new = SUDOERS.with_suffix(".new")  # sudo skips names with a dot
-            new.write_text(MARK + text, "utf-8")
-            new.chmod(0o440)
-            self._run("visudo", "--check", f"--file={new}")
-            self._run("sync", str(new))
+            files.write(new, MARK + text, 0o440)
+            run("visudo", "--check", f"--file={new}")
             new.replace(SUDOERS)
 
     def _write_keys(self, person: dict[str, Any]) -> None:
@@ -114,22 +112,15 @@ class Host:
         if (not file.exists() or file.read_bytes() != text.encode()) and self._do(f"set the keys of {account.pw_name}"):
             file.parent.mkdir(0o700, exist_ok=True)
             os.chown(file.parent, account.pw_uid, account.pw_gid, follow_symlinks=False)
-            new = file.with_suffix(".new")
-            new.write_text(text, "utf-8")
-            new.chmod(0o644)
-            self._run("sync", str(new))
-            new.replace(file)
+            files.replace(file, text)
 
     def _remove(self, account: pwd.struct_passwd) -> None:
         if os.path.exists(account.pw_dir):
             FORMER.mkdir(0o700, exist_ok=True)
-            self._run("mv", account.pw_dir, f"{FORMER}/{account.pw_name}.{time.strftime('%Y%m%dT%H%M%S')}")
-        give_up = time.monotonic() + END_SECONDS
-        while not self._module.run_command(["pkill", "-KILL", "--uid", str(account.pw_uid)])[0]:
-            if time.monotonic() > give_up:
-                raise ValueError(f"the processes of {account.pw_name} do not end. Reboot this host, and try again")
-            time.sleep(0.2)
-        self._run("userdel", account.pw_name)
+            run("mv", account.pw_dir, f"{FORMER}/{account.pw_name}.{time.strftime('%Y%m%dT%H%M%S')}")
+        if wait_while(lambda: succeeds("pkill", "-KILL", "--uid", str(account.pw_uid)), END_SECONDS):
+            raise ValueError(f"the processes of {account.pw_name} do not end. Reboot this host, and try again")
+        run("userdel", account.pw_name)
 
 
 def main() -> None:

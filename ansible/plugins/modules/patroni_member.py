@@ -8,21 +8,21 @@ import functools
 import grp
 import hashlib
 import hmac
-import http.client
 import json
 import os
 import pwd
 import secrets
-import ssl
 import time
 from collections.abc import Callable, Iterator
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.freehold.platform.plugins.module_utils.enabling import enable
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.pki.served import outdated
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.postgres.patroni import Patroni
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import wait_for
 from ansible_collections.freehold.platform.plugins.module_utils.postgres_sessions import OPTIONS
-from ansible_collections.freehold.platform.plugins.module_utils.served_certificates import served
+from ansible_collections.freehold.platform.plugins.module_utils.systemd_units import Unit, enable
 
 DOCUMENTATION = r"""
 module: patroni_member
@@ -100,6 +100,7 @@ primary: {description: Whether this member is the primary., type: bool, returned
 successor: {description: The member that this one made the primary. Otherwise empty., type: str, returned: always}
 """
 
+UNIT = Unit("patroni.service")
 SOCKET = "/var/run/postgresql"
 SPARE = "_rotation"
 # Migrations hold their lock in an idle transaction while another connection works. Keycloak's do.
@@ -177,45 +178,6 @@ def differences(now: dict[str, Any], wanted: dict[str, Any]) -> dict[str, Any]:
     return patch
 
 
-class Rest:
-    """Patroni's REST API on all members, with this member's certificate and password."""
-
-    def __init__(self, connection: dict[str, Any]) -> None:
-        self._members: dict[str, str] = connection["members"]
-        self._port: int = connection["port"]
-        self._config_file = os.path.join(connection["config_dir"], "patroni.yml")
-        self._tls = ssl.create_default_context(cafile=connection["ca_file"])
-        self._tls.load_cert_chain(connection["certificate"], connection["key"])
-
-    def ask(self, member: str, path: str, method: str = "GET", body: Any = None, timeout: float = 5) -> tuple[int, str]:  # noqa: ANN401
-        """Return status and text of the answer; raise OSError if there is none."""
-        address = self._members[member]
-        with closing(http.client.HTTPSConnection(address, self._port, timeout=timeout, context=self._tls)) as line:
-            line.request(method, path, None if body is None else json.dumps(body), self._login(method))
-            answer = line.getresponse()
-            return answer.status, answer.read().decode(errors="replace")
-
-    def _login(self, method: str) -> dict[str, str]:
-        """Return the header that a change needs. The inventory may already have another password than this host."""
-        if method == "GET":
-            return {}
-        import yaml  # noqa: PLC0415  (comes with Patroni, which check mode may not have yet)
-
-        with open(self._config_file, encoding="utf-8") as file:
-            login = yaml.safe_load(file)["restapi"].get("authentication")
-        if not login:
-            return {}
-        return {"Authorization": "Basic " + base64.b64encode("{username}:{password}".format(**login).encode()).decode()}
-
-    def status(self, member: str) -> dict[str, Any]:
-        """Return the status of a member; empty if it does not answer."""
-        try:
-            result: dict[str, Any] = json.loads(self.ask(member, "/patroni")[1])
-        except (OSError, http.client.HTTPException, ValueError):
-            return {}
-        return result
-
-
 class Member:
     """The member on this host, and the cluster as it sees it."""
 
@@ -228,45 +190,42 @@ class Member:
         self._awaited = {name for name in self._others if name not in self._connection["followers"]}
         self._deadline = time.monotonic() + self._connection["timeout"]
         self._bootstrap_file = os.path.join(self._connection["config_dir"], "bootstrap.yml")
+        self._at = {name: f"{one}:{self._connection['port']}" for name, one in self._connection["members"].items()}
+        self._here = self._at[self._name]
         self.did: list[str] = []
-        self.is_running = self._systemctl("is-active", "--quiet") == 0
+        self.is_running = UNIT.is_("active")
         self.roll = False
         self.is_primary = False
         self.successor = ""
 
     @functools.cached_property
-    def _rest(self) -> Rest:
-        return Rest(self._connection)
+    def _api(self) -> Patroni:
+        return Patroni(self._connection, os.path.join(self._connection["config_dir"], "patroni.yml"))
 
-    def _systemctl(self, *words: str) -> int:
-        code: int = self._module.run_command(["systemctl", *words, "patroni.service"])[0]
-        return code
-
-    def _must(self, *words: str) -> None:
-        self._module.run_command(["systemctl", *words, "patroni.service"], check_rc=True)
+    def _status(self, member: str) -> dict[str, Any]:
+        """Return the status of a member; empty if it does not answer."""
+        api = self._api  # a missing certificate is an error
+        with suppress(OSError, ValueError):
+            return dict(api.get(self._at[member], "/patroni"))
+        return {}
 
     def _wait(self, what: str, holds: Callable[[], bool]) -> None:
-        while not holds():
-            if time.monotonic() > self._deadline:
-                log = self._module.run_command(["journalctl", "-u", "patroni", "-n", "5", "-o", "cat", "--no-pager"])[1]
-                states = {name: self._rest.status(name) for name in sorted(self._connection["members"])}
-                seen = ", ".join(
-                    f"{name} is {s.get('role', 'unreachable')} ({s.get('state', '-')})" for name, s in states.items()
-                )
-                seconds = self._connection["timeout"]
-                self._module.fail_json(
-                    msg=f"patroni: {what}. Gave up after {seconds} s. {seen}. Patroni's log: {log.strip()}",
-                    did=self.did,
-                )
-            time.sleep(0.5)
+        if not wait_for(holds, self._deadline - time.monotonic(), 0.5):
+            states = {name: self._status(name) for name in sorted(self._at)}
+            seen = ", ".join(
+                f"{n} is {s.get('role', 'unreachable')} ({s.get('state', '-')})" for n, s in states.items()
+            )
+            raise ApiError(
+                f"{what}. Gave up after {self._connection['timeout']} s. {seen}. Patroni's log: {UNIT.log()}"
+            )
 
     def present(self) -> None:
         """Make this host a running member, and update the cluster."""
         has_data = os.path.exists(os.path.join(self._connection["data_dir"], "PG_VERSION"))
-        if self._systemctl("is-enabled", "--quiet") != 0:
+        if not UNIT.is_("enabled"):
             self.did.append("enabled")
             if not self._module.check_mode:
-                enable(self._module, "patroni.service")
+                enable(UNIT.name)
         if not self.is_running:
             self._do("started", "start")
         elif self._params["reload"]:
@@ -274,17 +233,17 @@ class Member:
         if self._module.check_mode and not self.is_running:
             return
         if not self._module.check_mode:
-            self._wait("Patroni does not answer", lambda: bool(self._rest.status(self._name)))
+            self._wait("Patroni does not answer", lambda: bool(self._status(self._name)))
             self._wait(f"PostgreSQL on {self._name} does not run", lambda: self._has_joined(has_data=has_data))
             if os.path.exists(self._bootstrap_file):
                 os.unlink(self._bootstrap_file)
-                self._must("reload")
-        self.is_primary = self._rest.status(self._name).get("role") == "primary"
+                UNIT.must("reload")
+        self.is_primary = self._status(self._name).get("role") == "primary"
         self._configure()
         if self.is_primary:
             Databases(self._module, self.did).ensure()
         self.roll = self.is_running and (
-            self._params["unit_changed"] or bool(self._rest.status(self._name).get("pending_restart"))
+            self._params["unit_changed"] or bool(self._status(self._name).get("pending_restart"))
         )
         if self.roll:
             self.did.append("needs a restart")
@@ -292,16 +251,16 @@ class Member:
     def _do(self, word: str, command: str) -> None:
         self.did.append(word)
         if not self._module.check_mode:
-            self._must(command)
+            UNIT.must(command)
 
     def _has_joined(self, *, has_data: bool) -> bool:
         """Return whether PostgreSQL runs here as primary or streaming replica; create the cluster if that is needed."""
-        status = self._rest.status(self._name)
+        status = self._status(self._name)
         if status.get("state") == "running":
             if status.get("role") == "primary":
                 # The host that creates the cluster needs its bootstrap file until it has written the shared
                 # configuration.
-                return self._rest.ask(self._name, "/config")[0] == 200
+                return self._api.ask(self._here, "/config")[0] == 200
             return bool(status.get("replication_state") == "streaming")
         if self._params["may_found"] and not has_data and not os.path.exists(self._bootstrap_file):
             self._found()
@@ -309,7 +268,7 @@ class Member:
 
     def _found(self) -> None:
         """Create a new cluster on this host, unless a member has data or does not answer."""
-        roles = [self._rest.status(name).get("role") for name in self._others]
+        roles = [self._status(name).get("role") for name in self._others]
         if any(role != "uninitialized" for role in roles):
             return
         dcs = self._params["dynamic"]
@@ -319,13 +278,13 @@ class Member:
             json.dump({"bootstrap": {"dcs": dcs, "initdb": self._params["initdb"]}}, file)
         os.chown(self._bootstrap_file, 0, grp.getgrnam("postgres").gr_gid)
         self.did.append("created the cluster")
-        self._must("restart")
+        UNIT.must("restart")
 
     def _configure(self) -> None:
         """Update the dynamic configuration. The host of the primary does it, and the others wait for it."""
 
         def patch() -> dict[str, Any]:
-            status, text = self._rest.ask(self._name, "/config")
+            status, text = self._api.ask(self._here, "/config")
             return differences(json.loads(text) if status == 200 else {}, self._params["dynamic"])
 
         due = patch()
@@ -339,7 +298,7 @@ class Member:
         if self.is_primary:
             # The other hosts compare at the same moment. They must see the difference, so that they wait.
             time.sleep(3)
-            status, text = self._rest.ask(self._name, "/config", "PATCH", due)
+            status, text = self._api.ask(self._here, "/config", "PATCH", due)
             if status != 200:
                 raise ApiError(f"PATCH /config: {status} {text}")
         self._wait(f"the primary's host has not changed {words} (it must be part of this run)", lambda: not patch())
@@ -358,8 +317,7 @@ class Member:
         """Return whether no port presents an older certificate than the file's. Closed ports will load the file."""
         folder, name = os.path.split(self._connection["certificate"])
         address = self._connection["members"][self._name]
-        found = served(folder, name.removesuffix(".crt"), address, self._params["certificate_ports"])
-        return all(is_current for _, is_current in found.values())
+        return not outdated(folder, name.removesuffix(".crt"), address, self._params["certificate_ports"])
 
     def _takes_certificate(self) -> bool:
         """Return whether the certificate is in use; reload again if it is not after some seconds.
@@ -367,12 +325,9 @@ class Member:
         When new settings and a new certificate arrive in the same reload, Patroni 4.0 ignores the certificate until the
         next one.
         """
-        patience = time.monotonic() + RELOAD_SECONDS
-        while time.monotonic() < patience:
-            if self._is_certificate_in_use():
-                return True
-            time.sleep(0.5)
-        self._must("reload")
+        if wait_for(self._is_certificate_in_use, RELOAD_SECONDS, 0.5):
+            return True
+        UNIT.must("reload")
         return False
 
     def restarted(self) -> None:
@@ -382,17 +337,17 @@ class Member:
             return
         self._wait("another member is missing, so this one is not restarted", self._others_are_well)
         self.handed_over()
-        self._must("restart")
+        UNIT.must("restart")
         self._wait(
             f"PostgreSQL on {self._name} does not run again",
-            lambda: self._has_joined(has_data=True) and not self._rest.status(self._name).get("pending_restart"),
+            lambda: self._has_joined(has_data=True) and not self._status(self._name).get("pending_restart"),
         )
         self._wait("the cluster has no primary and synchronous replica", self._others_are_well)
 
     def whole(self) -> None:
         """Wait until any one member can fail."""
         self._wait("the cluster is not healthy", self._is_whole)
-        self.is_primary = self._rest.status(self._name).get("role") == "primary"
+        self.is_primary = self._status(self._name).get("role") == "primary"
 
     def drained(self) -> None:
         """Wait until the cluster is whole with another member as its primary."""
@@ -403,13 +358,13 @@ class Member:
 
     def handed_over(self) -> None:
         """Make another member the primary if this one is."""
-        if self._rest.status(self._name).get("role") == "primary" and self._awaited and not self._module.check_mode:
+        if self._status(self._name).get("role") == "primary" and self._awaited and not self._module.check_mode:
             self._switch_over()
 
     def _is_whole(self) -> bool:
         try:
             members = {member["name"]: member for member in self._members()}
-        except (OSError, http.client.HTTPException, ValueError, KeyError):
+        except (OSError, ValueError, KeyError):
             return False
         followers = self._connection["followers"]
         found = sorted(
@@ -422,8 +377,7 @@ class Member:
         return follows and found == ["leader running", *["quorum_standby streaming"] * standbys]
 
     def _members(self) -> list[dict[str, Any]]:
-        members: list[dict[str, Any]] = json.loads(self._rest.ask(self._name, "/cluster")[1])["members"]
-        return members
+        return list(self._api.get(self._here, "/cluster")["members"])
 
     def _others_are_well(self) -> bool:
         """Return whether all other members except the followers run, and the cluster has a primary."""
@@ -444,11 +398,11 @@ class Member:
         self._wait("no synchronous replica has caught up", has_candidate)
         candidate = min(replicas, key=lambda m: (bool(m.get("pending_restart")), m["name"]))["name"]
         body = {"leader": self._name, "candidate": candidate}
-        status, text = self._rest.ask(self._name, "/switchover", "POST", body, timeout=60)
+        status, text = self._api.ask(self._here, "/switchover", "POST", body, seconds=60)
         if status not in {200, 202}:
             raise ApiError(f"switchover to {candidate}: {status} {text}")
         self.did.insert(0, f"made {candidate} the primary")
-        self._wait(f"{candidate} is not the primary", lambda: self._rest.status(candidate).get("role") == "primary")
+        self._wait(f"{candidate} is not the primary", lambda: self._status(candidate).get("role") == "primary")
         self.successor = candidate
 
 
@@ -736,7 +690,7 @@ def main() -> None:
     member = Member(module)
     try:
         STATES[module.params["state"]](member)
-    except (ApiError, OSError, http.client.HTTPException) as error:
+    except (ApiError, OSError) as error:
         module.fail_json(msg=f"patroni: {error}", did=member.did)
     module.exit_json(
         changed=bool(member.did),

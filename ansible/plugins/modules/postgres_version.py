@@ -13,6 +13,8 @@ from pathlib import Path
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent import files
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.processes import succeeds
 from ansible_collections.freehold.platform.plugins.module_utils.postgres_sessions import OPTIONS
 
 DOCUMENTATION = r"""
@@ -147,9 +149,7 @@ class Host:
     def set_aside(self) -> None:
         """Record the change, and rename the data folder unless this host has the primary."""
         self._must_be_stopped()
-        UNFINISHED.with_suffix(".new").write_text(str(self._version), encoding="ascii")
-        self._run("sync", UNFINISHED.with_suffix(".new"))
-        UNFINISHED.with_suffix(".new").replace(UNFINISHED)
+        files.replace(UNFINISHED, str(self._version))
         # Only an interrupted change can have left the first one.
         self._keep(self._version)
         if self._module.params["abandon"] or not self._module.params["is_primary"]:
@@ -197,9 +197,8 @@ class Host:
 
     def _must_be_stopped(self) -> None:
         """Raise OSError if the old version may take writes, as after a reboot."""
-        is_active = self._module.run_command(["systemctl", "is-active", "--quiet", "patroni.service"])[0] == 0
         status = [f"/usr/lib/postgresql/{self._configured}/bin/pg_ctl", "status", "-D", str(_folder(self._configured))]
-        if is_active or self._module.run_command([*AS_POSTGRES, *status], cwd="/")[0] == 0:
+        if succeeds("systemctl", "is-active", "patroni.service") or succeeds(*AS_POSTGRES, *status, cwd="/"):
             raise OSError(f"PostgreSQL {self._configured} still runs on this host.")
 
     def _stop_conversions(self) -> None:

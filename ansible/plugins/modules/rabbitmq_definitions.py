@@ -10,13 +10,13 @@ import os
 import pwd
 import secrets
 import tempfile
-import time
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.rabbitmq import Api, ApiError
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import retried
 from ansible_collections.freehold.platform.plugins.module_utils.hidden import hide_only_passwords
-from ansible_collections.freehold.platform.plugins.module_utils.rabbitmq_commands import run
-from ansible_collections.freehold.platform.plugins.module_utils.rabbitmq_spread import Api, ApiError
+from ansible_collections.freehold.platform.plugins.module_utils.rabbitmq_commands import run_retrying
 
 DOCUMENTATION = r"""
 module: rabbitmq_definitions
@@ -187,14 +187,7 @@ class Definitions:
         self._remove(present)
 
     def _connect(self, host: str) -> Api:
-        return Api(
-            self._wanted["addresses"][host],
-            self._wanted["port"],
-            user=self._wanted["user"],
-            password=self._wanted["password"],
-            ca_file=self._wanted["ca_file"],
-            timeout=30,
-        )
+        return Api(self._wanted["addresses"][host], self._wanted, timeout=30)
 
     def _present(self) -> dict[str, Any]:
         try:
@@ -213,14 +206,7 @@ class Definitions:
             "limits": {},
         }
         self._import_locally({"users": [administrator]})
-        end = time.monotonic() + self._wanted["timeout"]
-        while True:
-            try:
-                return dict(self._api.get("definitions"))
-            except ApiError:
-                if time.monotonic() > end:
-                    raise
-                time.sleep(1)
+        return dict(retried(lambda: self._api.get("definitions"), self._wanted["timeout"], 1, despite=ApiError))
 
     def _import_locally(self, definitions: dict[str, Any]) -> None:
         """Import with rabbitmqctl, which needs no login, only the rights of the broker's user."""
@@ -230,7 +216,7 @@ class Definitions:
             with os.fdopen(descriptor, "w", encoding="utf-8") as file:
                 json.dump(definitions, file)
             os.chown(path, owner.pw_uid, owner.pw_gid)
-            run(self._module, CONTROL, "import_definitions", path)
+            run_retrying(CONTROL, "import_definitions", path)
         finally:
             os.unlink(path)
 
@@ -338,8 +324,8 @@ class Definitions:
             for name in sorted(own.keys() - wanted.keys()):
                 self._change("DELETE", "operator-policies", vhost, name)
 
-    def _change(self, method: str, *path: str, body: object = None) -> None:
-        self.actions.append(("deleted " if method == "DELETE" else "") + " ".join(path))
+    def _change(self, method: str, *path: str, body: object = None, what: str = "") -> None:
+        self.actions.append(what or ("deleted " if method == "DELETE" else "") + " ".join(path))
         if not self._check:
             self._api.call(method, *path, body=body)
 
@@ -384,14 +370,11 @@ class Definitions:
         for permission in present.get("permissions", []):
             place = (permission["user"], permission["vhost"])
             if permission["user"] in users and place not in allowed:
-                self.actions.append(f"deleted the permissions of {' '.join(place)}")
-                if not self._check:
-                    self._api.call("DELETE", "permissions", permission["vhost"], permission["user"])
+                what = f"deleted the permissions of {' '.join(place)}"
+                self._change("DELETE", "permissions", permission["vhost"], permission["user"], what=what)
         known = {user["name"] for user in present.get("users", [])}
         for name in sorted(known & set(self._wanted["absent_users"])):
-            self.actions.append(f"deleted the user {name}")
-            if not self._check:
-                self._api.call("DELETE", "users", name)
+            self._change("DELETE", "users", name, what=f"deleted the user {name}")
 
 
 def main() -> None:

@@ -6,14 +6,16 @@ from __future__ import annotations
 import json
 import os
 import shutil
-import time
 from collections.abc import Callable
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.freehold.platform.plugins.module_utils.enabling import enable
-from ansible_collections.freehold.platform.plugins.module_utils.rabbitmq_commands import HOME, run
-from ansible_collections.freehold.platform.plugins.module_utils.rabbitmq_spread import Api, ApiError, Queue
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent import files
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.processes import run
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.rabbitmq import Api, ApiError, Queue
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import attempts
+from ansible_collections.freehold.platform.plugins.module_utils.rabbitmq_commands import HOME, run_retrying
+from ansible_collections.freehold.platform.plugins.module_utils.systemd_units import Unit, enable
 
 DOCUMENTATION = r"""
 module: rabbitmq_node
@@ -125,49 +127,46 @@ class Node:
         self.name = f"rabbit@{module.params['name']}"
         self.data = os.path.isdir(f"{HOME}/mnesia/{self.name}")
         # A node that is just starting counts as running.
-        state = self._systemctl("show", "--property=ActiveState", "--value", UNIT)
+        state = run("systemctl", "show", "--property=ActiveState", "--value", UNIT, check=False)
         self.running = state in ("active", "activating", "reloading")
         self.actions: list[str] = []
+
+    def _do(self, what: str) -> bool:
+        """Add a change to the result; return whether to make it, which is false in check mode."""
+        self.actions.append(what)
+        return not self._module.check_mode
 
     def look(self) -> None:
         """Delete the package's cookie if no node has used it yet, and give a running node a changed one."""
         if not os.path.exists(COOKIE):
             return
         if not self.data and not self.running:
-            self.actions.append("deleted the package's Erlang cookie")
-            if not self._module.check_mode:
+            if self._do("deleted the package's Erlang cookie"):
                 os.unlink(COOKIE)
         elif self.running and (wanted := self._parameters["cookie"]):
             with open(COOKIE, encoding="ascii") as file:
                 if file.read().rstrip("\r\n") == wanted:
                     return
-            self.actions.append("changed the Erlang cookie")
-            if not self._module.check_mode:
+            if self._do("changed the Erlang cookie"):
                 self._set_cookie(wanted)
 
     def _set_cookie(self, cookie: str) -> None:
         """Change the cookie without a restart. Only new connections need it, so the cluster stays together."""
         new = f"{COOKIE}.new"
-        with open(os.open(new, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o400), "w", encoding="ascii") as file:
-            file.write(cookie)
-            file.flush()
-            os.fsync(file.fileno())
+        files.write(new, cookie, 0o400)
         shutil.chown(new, "rabbitmq", "rabbitmq")
         # The node itself replaces the file, so that the two agree if this module is interrupted.
         change = f'{{ok, New}} = file:read_file("{new}"), erlang:set_cookie(binary_to_atom(New))'
-        self._run(CONTROL, "eval", f'{change}, ok = file:rename("{new}", "{COOKIE}").')
+        run_retrying(CONTROL, "eval", f'{change}, ok = file:rename("{new}", "{COOKIE}").')
 
     def start(self) -> None:
         """Start the node, which creates or joins its cluster, and enable it on boot."""
-        if self._systemctl("is-enabled", UNIT) != "enabled":
-            self.actions.append("enabled")
-            if not self._module.check_mode:
-                enable(self._module, UNIT)
+        if run("systemctl", "is-enabled", UNIT, check=False) != "enabled" and self._do("enabled"):
+            enable(UNIT)
         if not self.running:
             if not self.data:
                 self._make_way()
-            self.actions.append("started")
-            if not self._module.check_mode:
+            if self._do("started"):
                 code, out, err = self._module.run_command(["systemctl", "start", UNIT])
                 if code:
                     self._module.fail_json(msg=f"{self.name} does not start: {self._log() or err or out}")
@@ -184,11 +183,10 @@ class Node:
 
     def restart(self) -> None:
         """Restart the node when every queue has all its members, and return when they are all back."""
-        self.actions.append("restarted")
-        if self._module.check_mode:
+        if not self._do("restarted"):
             return
         self._until(self._whole, "was not restarted, because not every queue has all its members")
-        self._run("rabbitmq-upgrade", "drain")
+        run_retrying("rabbitmq-upgrade", "drain")
         code, _, err = self._module.run_command(["systemctl", "restart", UNIT])
         if code:
             self._module.fail_json(msg=f"{self.name} does not start again: {self._log() or err}")
@@ -201,24 +199,22 @@ class Node:
     def drain(self) -> None:
         """Give leaderships and clients to the other nodes, when every queue has all its members."""
         self.wait_until_whole()
-        self.actions.append("drained")
-        if not self._module.check_mode:
-            self._run("systemctl", "stop", f"{SPREAD}.timer", f"{SPREAD}.service")
-            self._run("nice", "rabbitmq-upgrade", "drain")
+        if self._do("drained"):
+            run_retrying("systemctl", "stop", f"{SPREAD}.timer", f"{SPREAD}.service")
+            run_retrying("nice", "rabbitmq-upgrade", "drain")
 
     def revive(self) -> None:
         """End a drain, if no restart has ended it."""
         if not self._module.check_mode:
-            self._run("nice", "rabbitmq-upgrade", "revive")
-            self._run("systemctl", "start", f"{SPREAD}.timer")
+            run_retrying("nice", "rabbitmq-upgrade", "revive")
+            run_retrying("systemctl", "start", f"{SPREAD}.timer")
         self.wait_until_whole()
 
     def leave(self) -> None:
         """Leave the cluster for good, when every queue has a member on each remaining host."""
         if not self.data:
             return
-        self.actions.append("left its cluster")
-        if self._module.check_mode:
+        if not self._do("left its cluster"):
             return
         self._until(self._spared, "stays in the cluster, because not every queue has a member on each remaining host")
         if self.running:
@@ -230,14 +226,14 @@ class Node:
         if self.name in {node["name"] for node in self._api(peer).get("nodes")}:
             self._forget(peer, self.name)
         if any(self.name in queue.members for queue in self._queues(peer)):
-            self._run(QUEUES, "--node", f"rabbit@{peer}", "shrink", self.name)
+            run_retrying(QUEUES, "--node", f"rabbit@{peer}", "shrink", self.name)
         shutil.rmtree(f"{HOME}/mnesia/{self.name}")
 
     def reload(self) -> None:
         """Make the node load its certificates again. Established connections keep the old ones."""
         self.actions.append("reloaded its certificates")
         if self.running and not self._module.check_mode:
-            self._run(CONTROL, "eval", "ssl:clear_pem_cache().")
+            run_retrying(CONTROL, "eval", "ssl:clear_pem_cache().")
 
     def _make_way(self) -> None:
         """Remove the previous node of this host from the cluster, and fail rather than create a second cluster."""
@@ -251,10 +247,8 @@ class Node:
                 if error.status == 401:
                     return
                 continue
-            if self.name in known:
-                self.actions.append("removed the previous node of this host from the cluster")
-                if not self._module.check_mode:
-                    self._forget(peer, self.name)
+            if self.name in known and self._do("removed the previous node of this host from the cluster"):
+                self._forget(peer, self.name)
             if not self._module.check_mode:
                 open(JOINS, "w").close()
             return
@@ -267,7 +261,7 @@ class Node:
 
     def _forget(self, peer: str, name: str) -> None:
         """Remove a stopped node from the cluster and from its queues, through a running one."""
-        self._run(CONTROL, "--node", f"rabbit@{peer}", "forget_cluster_node", name)
+        run_retrying(CONTROL, "--node", f"rabbit@{peer}", "forget_cluster_node", name)
 
     def _forget_gone(self) -> None:
         """Remove nodes from the cluster whose hosts are no longer in `addresses`, if all others run."""
@@ -282,10 +276,8 @@ class Node:
                     f"{name} runs, but its host is no longer in the group rabbitmq. Stop it there for good (systemctl "
                     f"disable --now {UNIT}), then run the same command again to remove it from the cluster."
                 )
-            elif all(known.get(other) for other in wanted):
-                self.actions.append(f"removed {name} from the cluster")
-                if not self._module.check_mode:
-                    self._forget(self._parameters["name"], name)
+            elif all(known.get(other) for other in wanted) and self._do(f"removed {name} from the cluster"):
+                self._forget(self._parameters["name"], name)
 
     def _in_streams(self) -> bool:
         """Become a member of every stream. The timer cannot do it, since the management interface hides the members.
@@ -294,15 +286,12 @@ class Node:
         """
         for vhost in self._parameters["vhosts"]:
             columns = ("name", "type", "members")
-            listed = self._run(CONTROL, "list_queues", "--vhost", vhost, "--formatter", "json", "--quiet", *columns)
+            listed = run_retrying(CONTROL, "list_queues", "--vhost", vhost, "--formatter", "json", "--quiet", *columns)
             for queue in json.loads(listed):
                 if queue["type"] == "stream" and self.name not in queue["members"]:
-                    self._run(STREAMS, "add_replica", "--vhost", vhost, queue["name"], self.name)
+                    run_retrying(STREAMS, "add_replica", "--vhost", vhost, queue["name"], self.name)
                     self.actions.append(f"became a member of {queue['name']}")
         return True
-
-    def _run(self, *command: str) -> str:
-        return str(run(self._module, *command))
 
     def _first_running(self) -> str:
         """Return the first host whose broker answers; raise ApiError if none does."""
@@ -347,36 +336,20 @@ class Node:
         return [queue for vhost in self._parameters["vhosts"] for queue in api.quorum_queues(vhost)]
 
     def _api(self, host: str) -> Api:
-        return Api(
-            self._parameters["addresses"][host],
-            self._parameters["port"],
-            user=self._parameters["user"],
-            password=self._parameters["password"],
-            ca_file=self._parameters["ca_file"],
-            timeout=5,
-        )
+        return Api(self._parameters["addresses"][host], self._parameters, timeout=5)
 
     def _until(self, condition: Callable[[], bool], otherwise: str) -> None:
-        end = time.monotonic() + self._parameters["timeout"]
         problem = ""
-        while time.monotonic() < end:
+        for _ in attempts(self._parameters["timeout"], 1):
             try:
                 if condition():
                     return
             except ApiError as error:
                 problem = f" ({error})"
-            time.sleep(1)
         self._module.fail_json(msg=f"{self.name} {otherwise}{problem}.", actions=self.actions)
 
-    def _systemctl(self, *arguments: str) -> str:
-        _, out, _ = self._module.run_command(["systemctl", *arguments])
-        return str(out).strip()
-
     def _log(self) -> str:
-        _, out, _ = self._module.run_command(
-            ["journalctl", "--unit=rabbitmq-server", "--lines=200", "--output=cat", "--no-pager"]
-        )
-        errors = "\n".join(line for line in out.splitlines() if "[error]" in line)
+        errors = "\n".join(line for line in Unit(UNIT).log(200).splitlines() if "[error]" in line)
         # The cause of a failed start comes first, and long reports of crashed processes follow.
         _, failed, rest = errors.rpartition("BOOT FAILED")
         return "\n".join((failed + rest).splitlines()[:8] if failed else rest.splitlines()[-8:])
@@ -420,7 +393,7 @@ def main() -> None:
     node = Node(module)
     try:
         STATES[module.params["state"]](node)
-    except ApiError as error:
+    except (ApiError, OSError) as error:
         module.fail_json(msg=f"{node.name}: {error}", actions=node.actions)
     module.exit_json(changed=bool(node.actions), actions=node.actions, data=node.data, running=node.running)
 

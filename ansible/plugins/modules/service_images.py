@@ -4,21 +4,24 @@
 from __future__ import annotations
 
 import json
-import os
 import re
 from pathlib import Path
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.freehold.platform.plugins.module_utils.service_host import remembered_spread
-from ansible_collections.freehold.platform.plugins.module_utils.service_record import (
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.etcd import UnreachableError
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.host import (
+    HOME,
+    QUADLETS,
+    remembered_spread,
+)
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.record import (
     ARGUMENTS,
     DECLARED,
     HOSTS,
     SCALING,
     ChangedMeanwhileError,
     Record,
-    RecordUnreachableError,
 )
 
 DOCUMENTATION = r"""
@@ -78,19 +81,13 @@ histories:
   returned: for C(listed)
 """
 
-QUADLET = "/etc/containers/systemd/freehold/svc-{name}@.container"
-# A task has no such unit.
-SINGLE_RUN = "/etc/freehold/services/{name}/user.json"
-
 
 def configured(name: str) -> str:
     """Return the image that is configured on this host; empty if there is none."""
-    path = QUADLET.format(name=name)
-    if not os.path.exists(path):
-        other = Path(SINGLE_RUN.format(name=name))
-        return str(json.loads(other.read_bytes())["image"]) if other.exists() else ""
-    with open(path, encoding="utf-8") as file:
-        found = re.search(r"^Image=[^/]+/(.+)$", file.read(), re.MULTILINE)
+    unit, single_run = Path(QUADLETS, f"svc-{name}@.container"), Path(HOME, name, "user.json")
+    if not unit.exists():  # a task has none
+        return str(json.loads(single_run.read_bytes())["image"]) if single_run.exists() else ""
+    found = re.search(r"^Image=[^/]+/(.+)$", unit.read_text(encoding="utf-8"), re.MULTILINE)
     return found.group(1) if found else ""
 
 
@@ -102,7 +99,7 @@ def read(module: AnsibleModule) -> None:
     undeclared = []
     try:
         spread = record.spread()
-    except RecordUnreachableError as error:
+    except UnreachableError as error:
         reachable, why, spread = False, str(error), remembered_spread()
     for service in services:
         name = service["name"]
@@ -111,7 +108,7 @@ def read(module: AnsibleModule) -> None:
                 images[name] = record.image(name)
                 if service.get("image") and not record.image(name, DECLARED):
                     undeclared.append(name)
-            except RecordUnreachableError as error:
+            except UnreachableError as error:
                 reachable, why = False, str(error)
         if not reachable:
             images[name] = configured(name)
@@ -125,7 +122,7 @@ def read(module: AnsibleModule) -> None:
         if not images[name] and not module.check_mode:
             module.fail_json(
                 msg=f"services: {name} has no image, neither in etcd's record nor in the inventory. "
-                "Set `image`; in the lab `make up` builds it."
+                "Set `image`; in the lab `freehold up` builds it."
             )
     if not reachable:
         module.warn(f"etcd does not answer, so the services keep the images that are configured on this host: {why}")
@@ -145,7 +142,7 @@ def write(module: AnsibleModule) -> None:
             changed = bool([name for name, image in images.items() if record.write(name, image, module.params["by"])])
             for name, image in module.params["declared"].items():
                 record.declare(name, image)
-    except RecordUnreachableError as error:
+    except UnreachableError as error:
         module.fail_json(msg=f"the images {images} were not recorded because etcd does not answer: {error}")
     module.exit_json(changed=changed, images=images, unrecorded=[], reachable=True)
 
@@ -165,7 +162,7 @@ def scale(module: AnsibleModule) -> None:
                 continue
             for name, count in counts.items():
                 changed = record.scale(name, count, by=by, reason="set manually", folder=folder) or changed
-    except RecordUnreachableError as error:
+    except UnreachableError as error:
         module.fail_json(msg=f"{replicas or hosts} was not recorded because etcd does not answer: {error}")
     except ChangedMeanwhileError as error:
         module.fail_json(msg=f"{error} by the autoscaler or another user. Check the current number, then try again.")
@@ -178,7 +175,7 @@ def list_all(module: AnsibleModule) -> None:
     try:
         images, declared = record.images(), record.images(DECLARED)
         histories = {name: record.history(name) for name in images}
-    except RecordUnreachableError as error:
+    except UnreachableError as error:
         module.fail_json(msg=f"the history of images is not available because etcd does not answer: {error}")
     module.exit_json(
         changed=False, images=images, declared=declared, histories=histories, unrecorded=[], reachable=True

@@ -8,9 +8,10 @@ from collections.abc import Container
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.freehold.platform.plugins.module_utils.service_host import (
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.etcd import UnreachableError
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.processes import FailedError
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.host import (
     PROGRAMS,
-    FailedError,
     HostProxy,
     Service,
     Units,
@@ -21,11 +22,7 @@ from ansible_collections.freehold.platform.plugins.module_utils.service_host imp
     stop_after_last_request,
     wait_ready,
 )
-from ansible_collections.freehold.platform.plugins.module_utils.service_record import (
-    ARGUMENTS,
-    Record,
-    RecordUnreachableError,
-)
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.record import ARGUMENTS, Record
 from ansible_collections.freehold.platform.plugins.module_utils.service_timers import Timers
 
 DOCUMENTATION = r"""
@@ -94,7 +91,7 @@ class Host:
     def __init__(self, module: AnsibleModule) -> None:
         params, platform = module.params, module.params["platform"]
         self._module = module
-        self._units = Units(module.run_command)
+        self._units = Units()
         self._proxy = HostProxy(platform["socket"])
         self._ready_seconds: int = platform["ready_seconds"]
         self._announce_seconds: int = platform["announce_seconds"]
@@ -116,7 +113,7 @@ class Host:
             for service in params["services"]
         ]
         self._schedules: dict[str, list[dict[str, str]]] = platform["schedules"]
-        self._timers = Timers(module.run_command, (one for each in self._schedules.values() for one in each))
+        self._timers = Timers(one for each in self._schedules.values() for one in each)
         self._volumes: dict[str, list[str]] = platform["volumes"]
         self.did: list[str] = []
         self.stale: list[str] = []
@@ -125,10 +122,12 @@ class Host:
         """Bring the host to a state; in check mode, only report what would be done."""
         if state == "pulled":
             if moved := [one.name for one in self._services if self._units.has_moved(one)]:
-                raise FailedError(f"`kind` or `number` of {', '.join(moved)} has changed. Run `make converge` first.")
+                raise FailedError(
+                    f"`kind` or `number` of {', '.join(moved)} has changed. Run `freehold converge` first."
+                )
             names, opened = {one.name for one in self._services}, open_volumes()
             if new := [name for name, users in self._volumes.items() if name not in opened and names & set(users)]:
-                raise FailedError(f"This host does not have the volume {new[0]} yet. Run `make converge` first.")
+                raise FailedError(f"This host does not have the volume {new[0]} yet. Run `freehold converge` first.")
             self._pull()
         elif state == "prepared":
             self._pull()
@@ -339,9 +338,9 @@ def main() -> None:
     try:
         with alone():
             host.run(module.params["state"])
-    except FailedError as error:
+    except OSError as error:
         module.fail_json(msg=str(error), did=host.did)
-    except RecordUnreachableError as error:
+    except UnreachableError as error:
         module.fail_json(msg=f"the images were not recorded because etcd does not answer: {error}", did=host.did)
     module.exit_json(changed=bool(host.did or host.stale), did=host.did, stale=host.stale)
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 
 import http.client
 import json
-import time
 from collections.abc import Iterator
 from contextlib import closing
 from typing import Any
 from urllib.parse import quote
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import attempts
 
 DOCUMENTATION = r"""
 module: swift_buckets
@@ -43,23 +43,19 @@ class Swift:
     def __init__(self, module: AnsibleModule) -> None:
         self._module = module
         self._body = b""
-        self._until = time.monotonic() + PATIENCE_SECONDS
         login = {"X-Auth-User": "admin:freehold", "X-Auth-Key": module.params["key"]}
         self._token = {"X-Auth-Token": self._ask("GET", "/auth/v1.0", login).getheader("X-Auth-Token", "")}
         self.did: list[str] = []
 
     def _ask(self, method: str, path: str, headers: dict[str, str]) -> http.client.HTTPResponse:
-        while True:
+        for _ in attempts(PATIENCE_SECONDS, 1):
             with closing(http.client.HTTPConnection(self._module.params["server"], timeout=60)) as line:
                 line.request(method, path, headers=headers)
                 answer = line.getresponse()
                 self._body = answer.read()
             if answer.status < 300 or (method in ("HEAD", "DELETE") and answer.status == 404):
-                self._until = time.monotonic() + PATIENCE_SECONDS
                 return answer
-            if time.monotonic() > self._until:
-                raise OSError(f"{method} {path} was answered with {answer.status} {answer.reason}")
-            time.sleep(1)
+        raise OSError(f"{method} {path} was answered with {answer.status} {answer.reason}")
 
     def _set(self, method: str, path: str, header: str, value: str) -> None:
         found = self._ask("HEAD", path, self._token)

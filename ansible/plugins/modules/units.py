@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.freehold.platform.plugins.module_utils.enabling import enable
+from ansible_collections.freehold.platform.plugins.module_utils.systemd_units import enable
 
 DOCUMENTATION = r"""
 module: units
@@ -71,13 +71,15 @@ def main() -> None:
     before = _states(module, "is-active", names)
     enabled = [name for name in names if files[name] not in ENABLED]
     started = [name for name in names if restart or before[name] not in RUNNING]
-    if not module.check_mode:
-        if enabled:
-            enable(module, *enabled)
-        for name in started:
-            code, _, error = module.run_command(["systemctl", "restart" if restart else "start", "--", name])
-            if code:
-                module.fail_json(msg=f"{name} did not start: {error.strip()}")
+    try:
+        if enabled and not module.check_mode:
+            enable(*enabled)
+    except OSError as error:
+        module.fail_json(msg=str(error))
+    for name in [] if module.check_mode else started:
+        code, _, reason = module.run_command(["systemctl", "restart" if restart else "start", "--", name])
+        if code:
+            module.fail_json(msg=f"{name} did not start: {reason.strip()}")
     module.exit_json(changed=bool(enabled or started), enabled=enabled, started=started, before=before)
 
 

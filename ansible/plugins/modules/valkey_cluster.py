@@ -11,7 +11,8 @@ from functools import partial
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.freehold.platform.plugins.module_utils.valkey_spread import (
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.valkey.spread import (
+    LOGIN,
     SLOTS,
     AnsweredError,
     Connection,
@@ -39,6 +40,7 @@ description:
   - A new host gets a shard of its own. The other hosts move keys to it while requests continue. An instance that is no
     longer in C(instances) moves its keys to the others and leaves the cluster. Both take a few seconds, plus the time
     to copy the keys.
+extends_documentation_fragment: [freehold.platform.valkey_login]
 options:
   clusters:
     description: >-
@@ -51,18 +53,6 @@ options:
     description: Addresses whose instances must answer. Others may be unavailable if the cluster already exists.
     type: list
     elements: str
-    required: true
-  user:
-    description: User with all permissions.
-    type: str
-    required: true
-  password:
-    description: Password of the user.
-    type: str
-    required: true
-  ca_file:
-    description: Certificate of the CA that signed the instances' certificates.
-    type: path
     required: true
   timeout:
     description: >-
@@ -122,6 +112,7 @@ class Cluster:
         self.name: str = wanted["name"]
         self._instances: list[dict[str, Any]] = wanted["instances"]
         self._zones = {item["address"]: item["zone"] for item in self._instances}
+        self._wanted = [(item["address"], item["port"]) for item in self._instances]
         self._login, self._run, self._required, self._timeout, self._check = login, run, required, timeout, check
         self._open: dict[tuple[str, int], Connection] = {}
         # Members that answer but are no longer wanted.
@@ -133,8 +124,7 @@ class Cluster:
         problems: dict[tuple[str, int], str] = {}
 
         def connected() -> bool:
-            for item in self._instances:
-                place = (item["address"], item["port"])
+            for place in self._wanted:
                 if place in self._open:
                     continue
                 try:
@@ -212,8 +202,7 @@ class Cluster:
             free = [slot for slot in range(low, high) if slot not in owned]
             if not free:
                 continue
-            self._act(f"{place[0]}:{place[1]} serves the slots {free[0]} to {free[-1]}")
-            if self._check:
+            if not self._act(f"{place[0]}:{place[1]} serves the slots {free[0]} to {free[-1]}"):
                 continue
             if first:
                 self._open[place].call("CLUSTER", "SET-CONFIG-EPOCH", epoch)
@@ -221,8 +210,7 @@ class Cluster:
 
     def _meet(self, seed: tuple[str, int], strangers: list[tuple[str, int]]) -> None:
         for place in strangers:
-            self._act(f"{place[0]}:{place[1]} joins")
-            if not self._check:
+            if self._act(f"{place[0]}:{place[1]} joins"):
                 self._open[seed].call("CLUSTER", "MEET", place[0], place[1])
         if self._check:
             return
@@ -241,9 +229,8 @@ class Cluster:
             )
 
     def _find_leaving(self, seed: tuple[str, int]) -> None:
-        wanted = {(item["address"], item["port"]) for item in self._instances}
         for node in self._open[seed].nodes():
-            if node.place not in wanted and not node.failing:
+            if node.place not in self._wanted and not node.failing:
                 with contextlib.suppress(ValkeyError):
                     self._leaving[node.place] = self._connection(node.place)
 
@@ -258,11 +245,10 @@ class Cluster:
         """
         if not self._check:
             # Wait until replicas have taken over the slots of dead hosts that are no longer wanted.
-            places = {(item["address"], item["port"]) for item in self._instances}
             self._await_view(
                 lambda view: (
                     sum(node.slot_count for node in view.nodes) == SLOTS
-                    and not any(node.failing and node.slots and node.place not in places for node in view.nodes)
+                    and not any(node.failing and node.slots and node.place not in self._wanted for node in view.nodes)
                 )
             )
         hosts = len(self._planned_primaries())
@@ -288,8 +274,8 @@ class Cluster:
         self._end_moves()
         if self._is_even(seed, wanted):
             return False
-        self._act(f"keys are distributed evenly over {', '.join(f'{node.address}:{node.port}' for node in serving)}")
-        if self._check:
+        places = ", ".join(f"{node.address}:{node.port}" for node in serving)
+        if not self._act(f"keys are distributed evenly over {places}"):
             return False
         problem = ""
         # An instance may be busy for a moment.
@@ -424,16 +410,8 @@ class Cluster:
 
     def _mend(self, seed: tuple[str, int]) -> str:
         """Let valkey-cli finish interrupted moves; return the error, if there was one."""
-        words = [
-            "valkey-cli",
-            "--no-auth-warning",
-            "--user",
-            self._login.user,
-            "--tls",
-            "--cacert",
-            self._login.ca_file,
-        ]
-        words += ["--cluster", "fix", f"{seed[0]}:{seed[1]}"]
+        login = ["--no-auth-warning", "--user", self._login.user, "--tls", "--cacert", self._login.ca_file]
+        words = ["valkey-cli", *login, "--cluster", "fix", f"{seed[0]}:{seed[1]}"]
         status, output, errors = self._run(words, environ_update={"REDISCLI_AUTH": self._login.password})
         said = [line for line in (output + errors).splitlines() if line.strip("#")]
         return f"valkey-cli --cluster fix: {' / '.join(said[-4:])}" if status else ""
@@ -455,7 +433,6 @@ class Cluster:
         view = self._staying(seed)
         alive = [primary for primary in serving if not primary.failing]
         count = Counter(node.primary for node in view.nodes if not node.failing)
-        wanted = {(item["address"], item["port"]): item for item in self._instances}
         # This includes replicas whose primary has moved all its keys away.
         chosen = {primary.id for primary in serving}
         followed = chosen | {node.id for node in self._open[seed].nodes() if node.slots}
@@ -465,8 +442,7 @@ class Cluster:
             if node.id not in chosen
             and (self._is_new(node) or (node.place in self._open and node.primary and node.primary not in followed))
         ]
-        order = list(wanted)
-        for node in sorted(idle, key=lambda node: order.index(node.place)):
+        for node in sorted(idle, key=lambda node: self._wanted.index(node.place)):
             position = [address for address, _ in self._planned_primaries()].index(node.address)
 
             def cost(primary: Node, node: Node = node, position: int = position) -> tuple[int, bool, int]:
@@ -496,8 +472,7 @@ class Cluster:
             self._settle()
 
     def _carry_out(self, move: Move) -> None:
-        self._act(str(move))
-        if self._check:
+        if not self._act(str(move)):
             return
         if not wait_for(lambda: make(move, self._login), self._timeout):
             raise RefusedError(f"{move}: not done after {self._timeout} s. Run the same command again to continue")
@@ -510,7 +485,6 @@ class Cluster:
 
     def _forget(self, seed: tuple[str, int]) -> None:
         """Remove members that are gone for good: without slots, and with an address that is reused or not wanted."""
-        wanted = {(item["address"], item["port"]) for item in self._instances}
         present = {connection.text("CLUSTER", "MYID") for connection in self._open.values()}
         gone = [
             node
@@ -518,18 +492,16 @@ class Cluster:
             if node.id not in present
             and node.flags & {"fail", "noaddr"}
             and not node.slots
-            and (node.place in self._open or node.place not in wanted)
+            and (node.place in self._open or node.place not in self._wanted)
         ]
         for node in gone:
-            self._act(f"the cluster forgets {node.id[:8]}, previously at {node.address}:{node.port}")
-            if self._check:
+            if not self._act(f"the cluster forgets {node.id[:8]}, previously at {node.address}:{node.port}"):
                 continue
             for connection in self._open.values():
                 with contextlib.suppress(ValkeyError):
                     connection.call("CLUSTER", "FORGET", node.id)
         for place, connection in self._leaving.items():
-            self._act(f"{place[0]}:{place[1]} leaves")
-            if not self._check:
+            if self._act(f"{place[0]}:{place[1]} leaves"):
                 self._let_go(connection)
 
     def _let_go(self, leaving: Connection) -> None:
@@ -560,8 +532,10 @@ class Cluster:
             ]
             raise RefusedError(f"the cluster is not healthy after {self._timeout} s: " + "; ".join(states))
 
-    def _act(self, what: str) -> None:
+    def _act(self, what: str) -> bool:
+        """Add a change to the result; return whether to make it, which is false in check mode."""
         self.actions.append(f"{self.name}: {what}")
+        return not self._check
 
 
 def _knows(connection: Connection, node: Node) -> bool:
@@ -575,15 +549,13 @@ def main() -> None:
         argument_spec={
             "clusters": {"type": "list", "elements": "dict", "required": True},
             "required": {"type": "list", "elements": "str", "required": True},
-            "user": {"type": "str", "required": True},
-            "password": {"type": "str", "required": True, "no_log": True},
-            "ca_file": {"type": "path", "required": True},
+            **LOGIN,
             "timeout": {"type": "int", "default": 60},
         },
         supports_check_mode=True,
     )
     parameters = module.params
-    login = Login(parameters["user"], parameters["password"], parameters["ca_file"])
+    login = Login.of(parameters)
     actions: list[str] = []
     for wanted in parameters["clusters"]:
         cluster = Cluster(

@@ -7,7 +7,8 @@ from collections.abc import Iterator
 from fnmatch import fnmatchcase
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.freehold.platform.plugins.module_utils.valkey_spread import (
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.valkey.spread import (
+    LOGIN,
     PATIENT_SECONDS,
     Connection,
     Login,
@@ -17,14 +18,12 @@ from ansible_collections.freehold.platform.plugins.module_utils.valkey_spread im
 DOCUMENTATION = r"""
 module: valkey_keys
 short_description: Delete the keys with a prefix from this host's primaries
+extends_documentation_fragment: [freehold.platform.valkey_login]
 options:
   prefix: {description: Start of the keys. It must have no wildcards., type: str, required: true}
   kept: {description: Patterns of keys that stay., type: list, elements: str, required: true}
   address: {description: Address of this host., type: str, required: true}
   ports: {description: Ports of its instances., type: list, elements: int, required: true}
-  user: {description: User with all permissions., type: str, required: true}
-  password: {description: Password of the user., type: str, required: true}
-  ca_file: {description: Certificate of the CA that signed the instances' certificates., type: path, required: true}
 """
 
 
@@ -47,12 +46,10 @@ def main() -> None:
             "kept": {"type": "list", "elements": "str", "required": True},
             "address": {"type": "str", "required": True},
             "ports": {"type": "list", "elements": "int", "required": True},
-            "user": {"type": "str", "required": True},
-            "password": {"type": "str", "required": True, "no_log": True},
-            "ca_file": {"type": "path", "required": True},
+            **LOGIN,
         }
     )
-    login = Login(module.params["user"], module.params["password"], module.params["ca_file"])
+    login = Login.of(module.params)
     # Valkey writes [^a] where Python writes [!a].
     kept, deleted = [pattern.replace("[^", "[!") for pattern in module.params["kept"]], 0
     try:

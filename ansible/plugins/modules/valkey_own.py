@@ -11,13 +11,14 @@ from pathlib import Path
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.freehold.platform.plugins.module_utils.valkey_spread import (
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.valkey.spread import (
+    LOGIN,
     Connection,
     Login,
     Reply,
     ValkeyError,
-    wait_for,
 )
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import wait_while
 
 DOCUMENTATION = r"""
 module: valkey_own
@@ -28,6 +29,7 @@ description:
     a primary only if all servers answer and none has ever had one.
   - C(whole) waits until each Valkey can lose a host. C(drained) also moves its primary away from this host, without
     losing a write.
+extends_documentation_fragment: [freehold.platform.valkey_login]
 options:
   state:
     description: The operation.
@@ -62,18 +64,6 @@ options:
     type: list
     elements: str
     default: []
-  user:
-    description: User with all permissions.
-    type: str
-    required: true
-  password:
-    description: Password of the user.
-    type: str
-    required: true
-  ca_file:
-    description: Certificate of the CA that signed the servers' certificates.
-    type: path
-    required: true
   timeout:
     description: Maximum number of seconds for each step.
     type: int
@@ -113,10 +103,9 @@ class Valkey:
     def __init__(self, module: AnsibleModule, valkey: dict[str, Any], replica_password: str) -> None:
         self._module, self._valkey = module, valkey
         self._watch = {**module.params["watch"], "auth-pass": replica_password}
-        self._login = Login(module.params["user"], module.params["password"], module.params["ca_file"])
+        self._login = Login.of(module.params)
         self._addresses: list[str] = module.params["addresses"]
         self._changed = False
-        self._why = ""
 
     def formed(self) -> bool:
         """Return whether something changed, when the required hosts follow the primary."""
@@ -165,16 +154,14 @@ class Valkey:
             server.call("CLIENT", "KILL", "TYPE", kind)
 
     def _until(self, condition: Callable[[], bool], otherwise: str, seconds: float = 0) -> None:
-        def explained() -> bool:
+        def problem() -> str:
             try:
-                return condition()
+                return "" if condition() else f"{otherwise}."
             except ValkeyError as error:
-                self._why = str(error)
-                return False
+                return f"{otherwise}. {error}"
 
-        self._why = ""
-        if not wait_for(explained, seconds or self._module.params["timeout"]):
-            raise ValkeyError(f"{otherwise}. {self._why}".strip())
+        if found := wait_while(problem, seconds or self._module.params["timeout"]):
+            raise ValkeyError(found)
 
     def _server(self, address: str) -> Connection:
         return Connection(address, self._valkey["port"], self._login)
@@ -312,9 +299,7 @@ def main() -> None:
             "address": {"type": "str", "required": True},
             "addresses": {"type": "list", "elements": "str", "required": True},
             "required": {"type": "list", "elements": "str", "default": []},
-            "user": {"type": "str", "required": True},
-            "password": {"type": "str", "required": True, "no_log": True},
-            "ca_file": {"type": "path", "required": True},
+            **LOGIN,
             "timeout": {"type": "int", "default": 60},
         },
         supports_check_mode=True,

@@ -7,8 +7,8 @@ from collections.abc import Callable
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.freehold.platform.plugins.module_utils.hidden import hide_only_passwords
-from ansible_collections.freehold.platform.plugins.module_utils.valkey_spread import (
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.valkey.spread import (
+    LOGIN,
     Connection,
     Login,
     Move,
@@ -18,6 +18,7 @@ from ansible_collections.freehold.platform.plugins.module_utils.valkey_spread im
     synced,
     wait_for,
 )
+from ansible_collections.freehold.platform.plugins.module_utils.hidden import hide_only_passwords
 
 DOCUMENTATION = r"""
 module: valkey_roll
@@ -27,6 +28,7 @@ description:
     the module restarts the instance, and waits until it follows its primary again and the cluster is healthy.
   - Stops at the first instance that does not come back.
   - C(whole) only waits until each instance is in a healthy cluster. C(drained) also lets the replicas take over.
+extends_documentation_fragment: [freehold.platform.valkey_login]
 options:
   state:
     description: The operation.
@@ -41,18 +43,6 @@ options:
   zones:
     description: Zone of each host's address.
     type: dict
-    required: true
-  user:
-    description: User with all permissions.
-    type: str
-    required: true
-  password:
-    description: Password of the user.
-    type: str
-    required: true
-  ca_file:
-    description: Certificate of the CA that signed the instances' certificates.
-    type: path
     required: true
   timeout:
     description: Maximum number of seconds for each step.
@@ -131,15 +121,13 @@ def main() -> None:
             "state": {"type": "str", "choices": list(STATES), "default": "restarted"},
             "instances": {"type": "list", "elements": "dict", "required": True, "no_log": True},
             "zones": {"type": "dict", "required": True},
-            "user": {"type": "str", "required": True},
-            "password": {"type": "str", "required": True, "no_log": True},
-            "ca_file": {"type": "path", "required": True},
+            **LOGIN,
             "timeout": {"type": "int", "default": 60},
         },
         supports_check_mode=True,
     )
     hide_only_passwords(module)
-    login = Login(module.params["user"], module.params["password"], module.params["ca_file"])
+    login = Login.of(module.params)
     for instance in module.params["instances"]:
         if not module.check_mode:
             try:

@@ -3,39 +3,28 @@
 
 from __future__ import annotations
 
-import socket
 import ssl
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.freehold.platform.plugins.module_utils.hidden import hide_only_passwords
-from ansible_collections.freehold.platform.plugins.module_utils.valkey_spread import (
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.valkey.spread import (
+    LOGIN,
     PATIENT_SECONDS,
     Connection,
     Login,
     ValkeyError,
 )
+from ansible_collections.freehold.platform.plugins.module_utils.hidden import hide_only_passwords
 
 DOCUMENTATION = r"""
 module: valkey_settings
 short_description: Apply changed settings, users and certificates to running Valkey instances
+extends_documentation_fragment: [freehold.platform.valkey_login]
 options:
   instances:
     description: Instances of this host, each with C(unit), C(address), C(port) and C(settings).
     type: list
     elements: dict
-    required: true
-  user:
-    description: User with all permissions.
-    type: str
-    required: true
-  password:
-    description: Password of the user.
-    type: str
-    required: true
-  ca_file:
-    description: Certificate of the CA that signed the instances' certificates.
-    type: path
     required: true
 """
 
@@ -58,16 +47,6 @@ restart:
   returned: always
   type: list
 """
-
-
-def _presented(address: str, port: int, ca_file: str) -> bytes:
-    """Return the certificate that an instance presents, in DER."""
-    context = ssl.create_default_context(cafile=ca_file)
-    with (
-        socket.create_connection((address, port), PATIENT_SECONDS) as plain,
-        context.wrap_socket(plain, server_hostname=address) as tls,
-    ):
-        return tls.getpeercert(binary_form=True) or b""
 
 
 def _apply(instance: dict[str, Any], login: Login, *, check: bool) -> tuple[list[str], bool]:
@@ -94,22 +73,13 @@ def _apply(instance: dict[str, Any], login: Login, *, check: bool) -> tuple[list
                 if "immutable" not in str(error) and "protected" not in str(error):
                     raise
                 restart = True
-        certificate = settings["tls-cert-file"]
-        with open(certificate, encoding="ascii") as file:
+        with open(settings["tls-cert-file"], encoding="ascii") as file:
             wanted = ssl.PEM_cert_to_DER_cert(file.read())
-        if _presented(connection.address, connection.port, login.ca_file) != wanted:
+        if connection.certificate() != wanted:
             applied.append("certificate")
             if not check:
-                connection.call(
-                    "CONFIG",
-                    "SET",
-                    "tls-cert-file",
-                    certificate,
-                    "tls-key-file",
-                    settings["tls-key-file"],
-                    "tls-ca-cert-file",
-                    settings["tls-ca-cert-file"],
-                )
+                files = ("tls-cert-file", "tls-key-file", "tls-ca-cert-file")
+                connection.call("CONFIG", "SET", *(word for name in files for word in (name, settings[name])))
     return applied, restart
 
 
@@ -118,14 +88,12 @@ def main() -> None:
     module = AnsibleModule(
         argument_spec={
             "instances": {"type": "list", "elements": "dict", "required": True, "no_log": True},
-            "user": {"type": "str", "required": True},
-            "password": {"type": "str", "required": True, "no_log": True},
-            "ca_file": {"type": "path", "required": True},
+            **LOGIN,
         },
         supports_check_mode=True,
     )
     hide_only_passwords(module)
-    login = Login(module.params["user"], module.params["password"], module.params["ca_file"])
+    login = Login.of(module.params)
     applied: dict[str, list[str]] = {}
     restart: list[str] = []
     for instance in module.params["instances"]:

@@ -10,7 +10,6 @@ import glob
 import json
 import os
 import re
-import socket
 import subprocess
 import sys
 import time
@@ -126,25 +125,6 @@ def valkey(address: str, port: int, login: dict[str, str]) -> dict[str, Any]:
 def rabbitmq() -> Any:  # noqa: ANN401
     """Return the quorum queues: leader, members, those that are there, and whether the leader is where it belongs."""
     return json.loads(run("/usr/local/lib/freehold/rabbitmq-spread", "--show"))["queues"]
-
-
-def edge(vip: str = "") -> dict[str, Any]:
-    """Return whether this host holds the address, and each server that HAProxy does not use."""
-    with socket.socket(socket.AF_UNIX) as connection:
-        connection.connect("/run/haproxy/admin.sock")
-        connection.sendall(b"show stat\n")
-        answer = b"".join(iter(lambda: connection.recv(65536), b"")).decode()
-    rows = [line.split(",") for line in answer.splitlines() if line]
-    status = rows[0].index("status")
-    problems = [
-        f"{row[0]}/{row[1]} is {row[status]}"
-        for row in rows[1:]
-        if row[1] not in ("FRONTEND", "BACKEND") and not row[status].startswith(("UP", "no check"))
-        if not row[0].startswith("local.")  # repeats the state of this host
-    ]
-    if vip and run("systemctl", "show", "--property=ActiveState", "--value", "keepalived").strip() != "active":
-        problems.append("keepalived is not running")
-    return {"holds": bool(vip) and vip in run("ip", "-4", "address", "show", "to", vip), "problems": problems}
 
 
 def public_certificate() -> dict[str, str]:
@@ -352,9 +332,7 @@ def service(name: str, *needs: str) -> dict[str, Any]:
 
 def main(what: str, *arguments: str) -> None:
     """Print the answers about one kind of host."""
-    if what == "edge":
-        answers = edge(*arguments)
-    elif what == "status":
+    if what == "status":
         answers = status(*arguments)
     elif what == "service":
         answers = service(*arguments)

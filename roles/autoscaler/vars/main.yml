@@ -30,8 +30,7 @@ __autoscaler_settings:
 # The user who changes the record, as the record names them.
 __autoscaler_by: "{{ lookup('ansible.builtin.env', 'SUDO_USER') or lookup('ansible.builtin.pipe', 'id -un') }}"
 __autoscaler_files:
-  - {copy: autoscaler.py, dest: "{{ __autoscaler_dir }}/autoscaler.py", mode: "0755"}
-  - {module_utils: service_record.py, dest: "{{ __autoscaler_dir }}/service_record.py"}
+  - {agent: autoscaler, dest: "{{ __autoscaler_dir }}/autoscaler.py", mode: "0755"}
   - {src: autoscaler.service.j2, dest: /etc/systemd/system/freehold-autoscaler.service}
   - content: "{{ __autoscaler_settings | to_nice_json(sort_keys=false) }}\n"
     dest: "{{ __autoscaler_config }}"

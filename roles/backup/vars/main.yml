@@ -1,8 +1,6 @@
 ---
 __backup_packages: [ca-certificates, curl, etcd-client, pgbackrest, rclone, zstd]
 __backup_program: /usr/local/sbin/freehold-backup
-__backup_modules: [__init__, __main__, files, host, instance, protection, repository, restores, rewind, s3, schedule,
-                   upgrades, valkeys]
 __backup_dir: /etc/freehold/backup
 __backup_state: /var/lib/freehold-backup
 __backup_queues: /var/lib/postgresql/wal-queues
@@ -73,15 +71,8 @@ __backup_rabbitmq:
        if 'rabbitmq' not in topology_idle_stores else [] }}
   password: "{{ rabbitmq_admin_password | default('') }}"
 
-__backup_module_files: >-
-  {%- set files = [] -%}
-  {%- for name in __backup_modules -%}
-  {%- set name = 'freehold_backup/' ~ name ~ '.py' -%}
-  {%- set _ = files.append({'copy': name, 'dest': '/usr/local/lib/freehold/backup/' ~ name}) -%}
-  {%- endfor -%}
-  {{ files }}
 __backup_files:
-  - {copy: freehold-backup, dest: "{{ __backup_program }}", mode: "0755"}
+  - {agent: backup.program, dest: "{{ __backup_program }}", mode: "0755"}
   - {content: "{{ __backup_settings | to_nice_json }}\n", dest: "{{ __backup_dir }}/settings.json", mode: "0600",
      secret: true}
   - {src: rclone.conf.j2, dest: "{{ __backup_dir }}/rclone.conf", mode: "0600", secret: true}

@@ -162,7 +162,7 @@ __base_ssh_priority: /etc/systemd/system/ssh.service.d/freehold.conf
 __base_operator_command: /usr/local/lib/freehold/operator-command
 __base_cloud_init: /etc/cloud/cloud.cfg.d/99-freehold.cfg
 __base_files:
-  - {copy: operator-command, dest: "{{ __base_operator_command }}", mode: "0755"}
+  - {agent: host.operator_command, dest: "{{ __base_operator_command }}", mode: "0755"}
   - {src: ssh-priority.conf.j2, dest: "{{ __base_ssh_priority }}"}
   # Logins move into this slice. By default, it weighs as much as all services together.
   - {content: "[Slice]\nCPUWeight=25\n", dest: /etc/systemd/system/user.slice.d/freehold.conf}

@@ -4,4 +4,6 @@
 - name: Schedule a rolling restart of etcd
   ansible.builtin.group_by:
     key: roll_etcd
-  when: __etcd_before is defined and __etcd_before.running
+  when:
+    - __etcd_before is defined and __etcd_before.running
+    - __etcd_unit_written | default({}) is changed or __etcd_written.changed_files | default([]) != [__etcd_yield]

@@ -22,7 +22,7 @@
   freehold.platform.config_files:
     files:
       - {src: etcd.env.j2, dest: /etc/default/etcd}
-      - {copy: etcd-yield, dest: /usr/local/lib/freehold/etcd-yield, mode: "0755"}
+      - {agent: postgres.etcd_yield, dest: "{{ __etcd_yield }}", mode: "0755"}
       - {src: etcd-yield.service.j2, dest: /etc/systemd/system/etcd-yield.service}
       - {src: etcd-yield.timer.j2, dest: /etc/systemd/system/etcd-yield.timer}
       - content: "{{ etcd_root_password }}"
@@ -30,4 +30,5 @@
         group: etcd
         mode: "0640"
         secret: true
+  register: __etcd_written
   notify: Schedule a rolling restart of etcd

@@ -5,6 +5,7 @@
   freehold.platform.config_files:
     files:
       - {src: service.conf.j2, dest: /etc/systemd/system/etcd.service.d/freehold.conf}
+  register: __etcd_unit_written
   notify: Schedule a rolling restart of etcd
 
 - name: Install etcd

@@ -175,16 +175,8 @@ __haproxy_acme_settings:
   # Let's Encrypt allows five failed validations an hour, and pauses a name after long runs of more than one a day.
   retry_seconds: [120, 600, 1800, 3600, 10800]
   unchecked_seconds: 86400
-__haproxy_acme_modules: [__init__, __main__, agent, certificates, names, orders, peers, presented, settings, store]
-__haproxy_acme_files: >-
-  {%- set files = [] -%}
-  {%- for name in __haproxy_acme_modules -%}
-  {%- set name = 'public_certificate/' ~ name ~ '.py' -%}
-  {%- set _ = files.append({'copy': name, 'dest': '/usr/local/lib/freehold/edge/' ~ name}) -%}
-  {%- endfor -%}
-  {{ files + __haproxy_acme_other_files }}
-__haproxy_acme_other_files:
-  - {copy: public-certificate, dest: "{{ __haproxy_acme_program }}", mode: "0755"}
+__haproxy_acme_files:
+  - {agent: public_certificate.program, dest: "{{ __haproxy_acme_program }}", mode: "0755"}
   - {content: "{{ __haproxy_acme_settings | to_nice_json }}\n", dest: "{{ __haproxy_acme_config }}"}
   - {content: "{{ __haproxy_acme_account.key }}", dest: "{{ __haproxy_acme_dir }}/account.pem", owner: haproxy,
      mode: "0600", secret: true}
@@ -192,7 +184,7 @@ __haproxy_acme_other_files:
   - {src: public-certificate-check.conf.j2, dest: "{{ __haproxy_acme_check }}"}
 __haproxy_dns_files:
   - {src: dns-provider.env.j2, dest: "{{ __haproxy_dns_settings }}", mode: "0600", secret: true}
-  - {copy: hetzner-dns, dest: /usr/local/lib/freehold/hetzner-dns, mode: "0755"}
+  - {agent: hetzner.dns, dest: /usr/local/lib/freehold/hetzner-dns, mode: "0755"}
   - {copy: dns_hetznercloud.sh, dest: "{{ __haproxy_acme_dir }}/dns/dns_hetznercloud.sh"}
 # From releases in which each host ordered its own certificate.
 __haproxy_acme_obsolete:

@@ -12,20 +12,20 @@
   ansible.builtin.systemd_service:
     name: haproxy-answers
     state: restarted
-  when: topology_vip | length > 0 and not ansible_check_mode
+  when: topology_vip | length > 0 and __keepalived_reconfigured
 
 - name: Restart edge-majority
   ansible.builtin.systemd_service:
     name: edge-majority
     state: restarted
-  when: not ansible_check_mode
+  when: __keepalived_reconfigured
 
 # A reload does not move the virtual IP.
 - name: Reload keepalived
   ansible.builtin.systemd_service:
     name: keepalived
     state: reloaded
-  when: topology_vip | length > 0 and not ansible_check_mode
+  when: topology_vip | length > 0 and __keepalived_reconfigured
 
 - name: Restart claim-address
   ansible.builtin.systemd_service:

@@ -38,7 +38,7 @@ __keepalived_vote:
 
 # The voters come first: if a firewall hides them, keepalived's configuration must stay as it is.
 __keepalived_majority_files:
-  - {copy: majority.py, dest: "{{ __keepalived_majority_file }}"}
+  - {agent: edge.majority, dest: "{{ __keepalived_majority_file }}"}
   - {src: voters.json.j2, dest: "{{ __keepalived_voters_file }}", validate: "{{ __keepalived_majority }} check %s"}
   - {src: edge-majority.service.j2, dest: /etc/systemd/system/edge-majority.service}
 __keepalived_files:
@@ -56,17 +56,23 @@ __keepalived_networkd_files:
   - dest: /etc/systemd/network/{{ __keepalived_network.network_file }}.d/freehold.conf
     content: "[Network]\nKeepConfiguration=static\n"
 __keepalived_follower_files:
-  - {copy: elastic_ip.py, dest: "{{ __keepalived_follower }}"}
+  - {agent: edge.elastic_ip, dest: "{{ __keepalived_follower }}"}
   - {src: elastic-ip.service.j2, dest: /etc/systemd/system/elastic-ip.service}
 __keepalived_claim_files:
   - {copy: claim-address, dest: /usr/local/lib/freehold/claim-address, mode: "0755"}
-  - {copy: "{{ keepalived_claim }}", dest: "{{ __keepalived_claim }}", mode: "0755"}
+  - >-
+    {{ ({'agent': 'hetzner.floating_ip'} if keepalived_claim == 'hetzner' else {'copy': keepalived_claim})
+       | combine({'dest': __keepalived_claim, 'mode': '0755'}) }}
   - dest: "{{ __keepalived_claim_settings }}"
     content: "CLAIM_TOKEN={{ keepalived_claim_token | quote }}\n"
     mode: "0600"
     secret: true
     validate: "{{ __keepalived_token_check if __keepalived_claim_check else '' }}"
   - {src: claim-address.service.j2, dest: /etc/systemd/system/claim-address.service}
+# keepalived and its checks do not use these two programs.
+__keepalived_reconfigured: >-
+  {{ not ansible_check_mode
+     and __keepalived_written.changed_files | difference([__keepalived_claim, __keepalived_follower]) | length > 0 }}
 
 __keepalived_rules:
   - that: groups['edge'] | default([]) | length > 0

@@ -3,4 +3,6 @@
   ansible.builtin.systemd_service:
     name: prometheus-node-exporter
     state: restarted
-  when: not ansible_check_mode
+  when:
+    - not ansible_check_mode
+    - __node_exporter_written.changed_files | difference(__node_exporter_programs | map(attribute='dest')) | length > 0

@@ -8,6 +8,6 @@
 
 - name: Configure the node exporter
   freehold.platform.config_files:
-    files: "{{ __node_exporter_files }}"
+    files: "{{ __node_exporter_programs + __node_exporter_files }}"
   register: __node_exporter_written
   notify: Restart the node exporter

@@ -10,6 +10,9 @@ __node_exporter_figures_command: /usr/local/lib/freehold/host-figures
 __node_exporter_certificates_command: /usr/local/lib/freehold/served-certificates
 __node_exporter_updates_command: /usr/local/lib/freehold/pending-updates
 
+__node_exporter_programs:
+  - {agent: pki.served, dest: "{{ __node_exporter_certificates_command }}", mode: "0755"}
+  - {agent: host.updates, dest: "{{ __node_exporter_updates_command }}", mode: "0755"}
 __node_exporter_files:
   - {src: web.yml.j2, dest: "{{ topology_exporter_web_file }}", group: prometheus, mode: "0640"}
   - {src: default.j2, dest: /etc/default/prometheus-node-exporter}
@@ -18,10 +21,8 @@ __node_exporter_files:
   - {copy: host-clock.awk, dest: "{{ __node_exporter_figures_command | dirname }}/host-clock.awk"}
   - {copy: host-units, dest: "{{ __node_exporter_figures_command | dirname }}/host-units", mode: "0755"}
   - {src: host-figures.service.j2, dest: /etc/systemd/system/host-figures.service}
-  - {module_utils: served_certificates.py, dest: "{{ __node_exporter_certificates_command }}", mode: "0755"}
   - {src: host-certificates.service.j2, dest: /etc/systemd/system/host-certificates.service}
   - {src: host-certificates.timer.j2, dest: /etc/systemd/system/host-certificates.timer}
-  - {module_utils: pending_updates.py, dest: "{{ __node_exporter_updates_command }}", mode: "0755"}
   - {src: host-updates.service.j2, dest: /etc/systemd/system/host-updates.service}
   - {src: host-updates.timer.j2, dest: /etc/systemd/system/host-updates.timer}
   - {src: unit.conf.j2, dest: /etc/systemd/system/prometheus-node-exporter.service.d/10-freehold.conf}

@@ -18,7 +18,7 @@
     directories:
       - {path: "{{ __patroni_config_dir }}", group: postgres, mode: "0750"}
     files:
-      - {copy: rewind.py, dest: "{{ __patroni_rewind_program }}", mode: "0755"}
+      - {agent: postgres.rewind, dest: "{{ __patroni_rewind_program }}", mode: "0755"}
       - {copy: close-clients, dest: "{{ __patroni_close_program }}", mode: "0755"}
       - src: patroni.yml.j2
         dest: "{{ __patroni_config_dir }}/patroni.yml"
@@ -27,10 +27,10 @@
         secret: true
       - {src: exporter.j2, dest: /etc/default/prometheus-postgres-exporter}
       - {src: exporter.conf.j2, dest: /etc/systemd/system/prometheus-postgres-exporter.service.d/freehold.conf}
-      - {copy: rejoin.py, dest: "{{ __patroni_rejoin_program }}", mode: "0755"}
+      - {agent: postgres.rejoin, dest: "{{ __patroni_rejoin_program }}", mode: "0755"}
       - {src: rejoin.service.j2, dest: /etc/systemd/system/patroni-rejoin.service}
       - {src: rejoin.timer.j2, dest: /etc/systemd/system/patroni-rejoin.timer}
-      - {copy: database_quota.py, dest: /usr/local/lib/freehold/database-quota, mode: "0755"}
+      - {agent: postgres.quota, dest: /usr/local/lib/freehold/database-quota, mode: "0755"}
       - {content: "{{ __patroni_quota | to_nice_json }}\n", dest: /etc/freehold/database-quota.json}
       - {src: quota.service.j2, dest: /etc/systemd/system/database-quota.service}
       - {link: /run/database-quota/metrics, dest: /var/lib/prometheus/node-exporter/database-quota.prom}

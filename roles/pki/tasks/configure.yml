@@ -16,9 +16,7 @@
         content: >-
           {{ '' if ansible_check_mode and __pki_authority is not file
              else lookup('ansible.builtin.file', __pki_authority, rstrip=false) }}
-      - {copy: renew.py, dest: "{{ __pki_program_dir }}/renew.py"}
-      - {module_utils: certificate_series.py, dest: "{{ __pki_program_dir }}/certificate_series.py"}
-      - {module_utils: served_certificates.py, dest: "{{ __pki_program_dir }}/served_certificates.py"}
+      - {agent: pki.renew, dest: "{{ __pki_program_dir }}/renew.py"}
       - {src: renew.service.j2, dest: /etc/systemd/system/renew-certificates.service}
       - {src: renew.timer.j2, dest: /etc/systemd/system/renew-certificates.timer}
   register: __pki_written

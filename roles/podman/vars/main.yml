@@ -16,7 +16,7 @@ __podman_certificate_links: >-
 __podman_keep_images: /usr/local/lib/freehold/keep-images
 __podman_configuration:
   - {src: registries.conf.j2, dest: /etc/containers/registries.conf.d/50-freehold.conf}
-  - {copy: own_image_volumes.py, dest: /usr/local/lib/freehold/own-image-volumes, mode: "0755"}
+  - {agent: host.image_volumes, dest: /usr/local/lib/freehold/own-image-volumes, mode: "0755"}
   - {copy: own-image-volumes.json, dest: /etc/containers/oci/hooks.d/own-image-volumes.json}
   - {src: containers.conf.j2, dest: /etc/containers/containers.conf.d/50-freehold.conf}
   - {src: policy.json.j2, dest: /etc/containers/policy.json}

@@ -160,7 +160,7 @@ __rabbitmq_files:
     mode: "0400"
     secret: true
 __rabbitmq_spread_files:
-  - {module_utils: rabbitmq_spread.py, dest: /usr/local/lib/freehold/rabbitmq-spread, mode: "0755"}
+  - {agent: rabbitmq, dest: /usr/local/lib/freehold/rabbitmq-spread, mode: "0755"}
   - {src: spread.service.j2, dest: /etc/systemd/system/freehold-rabbitmq-spread.service}
   - {src: spread.timer.j2, dest: /etc/systemd/system/freehold-rabbitmq-spread.timer}
   - content: "{{ __rabbitmq_spread_config | to_nice_json(sort_keys=false) }}\n"

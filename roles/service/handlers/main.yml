@@ -4,7 +4,7 @@
     name: freehold-replicas
     state: restarted
   when:
-    - __service_written.changed_files | intersect(__service_keeper_files | map(attribute='dest')) | length > 0
+    - __service_written.changed_files | intersect(__service_agent_files | map(attribute='dest')) | length > 0
     - not ansible_check_mode and (__service_kept | default({})) is not changed
 
 - name: Schedule the replacement of outdated replicas

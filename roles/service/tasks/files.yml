@@ -1,7 +1,7 @@
 ---
 - name: Write the units, settings and secrets
   freehold.platform.config_files:
-    files: "{{ __service_tree.files + __service_volume_files + __service_keeper_files }}"
+    files: "{{ __service_tree.files + __service_volume_files + __service_programs + __service_agent_files }}"
     directories: "{{ __service_tree.directories }}"
     purge: "{{ __service_purge }}"
     absent: "{{ __service_absent }}"

@@ -120,7 +120,7 @@ __service_rules:
     msg: >-
       etcd_deploy_password is empty. In the lab `make up` generates it; elsewhere set it in
       inventories/NAME/group_vars/all/vault.yml.
-  - that: __service_keeper_password | length > 0
+  - that: __service_agent_password | length > 0
     msg: >-
       etcd_replicas_password is empty. In the lab `make up` generates it; elsewhere set it in
       inventories/NAME/group_vars/all/vault.yml.
@@ -131,44 +131,37 @@ __service_rules:
     msg: "The group etcd is empty or missing. etcd stores which image each service runs."
 
 # The program that keeps the number of replicas on this host as recorded, and reports them to Prometheus.
-__service_keeper_dir: /usr/local/lib/freehold/replicas
-__service_keeper_config: /etc/freehold/replicas.json
-__service_keeper_password: "{{ etcd_replicas_password | default('') }}"
-__service_keeper_user: "{{ 'replicas' | freehold.platform.login_name(__service_keeper_password, topology_rotation) }}"
-__service_runs_user: "{{ 'schedules' | freehold.platform.login_name(__service_keeper_password, topology_rotation) }}"
-__service_keeper:
+__service_agent_dir: /usr/local/lib/freehold/replicas
+__service_agent_config: /etc/freehold/replicas.json
+__service_agent_password: "{{ etcd_replicas_password | default('') }}"
+__service_agent_user: "{{ 'replicas' | freehold.platform.login_name(__service_agent_password, topology_rotation) }}"
+__service_runs_user: "{{ 'schedules' | freehold.platform.login_name(__service_agent_password, topology_rotation) }}"
+__service_agent:
   host: "{{ inventory_hostname }}"
   zone: "{{ zone }}"
-  figures: "{{ topology_addresses[inventory_hostname] }}:{{ topology_host_proxy_metrics[inventory_hostname] }}"
+  metrics: "{{ topology_addresses[inventory_hostname] }}:{{ topology_host_proxy_metrics[inventory_hostname] }}"
   port: "{{ topology_ports.replicas }}"
   socket: "{{ __service_platform.socket }}"
   ready_seconds: "{{ service_ready_seconds }}"
-  record: "{{ __service_record | combine({'user': __service_keeper_user, 'password': __service_keeper_password}) }}"
-  runs: "{{ __service_record | combine({'user': __service_runs_user, 'password': __service_keeper_password}) }}"
+  record: "{{ __service_record | combine({'user': __service_agent_user, 'password': __service_agent_password}) }}"
+  runs: "{{ __service_record | combine({'user': __service_runs_user, 'password': __service_agent_password}) }}"
   registry: "{{ __service_registry }}"
   schedules: "{{ __service_schedules }}"
   services: "{{ __service_here | freehold.platform.keeper_services(groups, topology_service_network_prefix) }}"
   watched: "{{ __service_here | freehold.platform.watched_services(topology_service_network_prefix) }}"
-__service_keeper_files:
-  - {copy: replicas.py, dest: "{{ __service_keeper_dir }}/replicas.py", mode: "0755"}
-  - {copy: hanging.py, dest: "{{ __service_keeper_dir }}/hanging.py"}
-  - {copy: jobs.py, dest: "{{ __service_keeper_dir }}/jobs.py", mode: "0755"}
-  - {copy: job_container.py, dest: "{{ __service_keeper_dir }}/job_container.py"}
-  - {copy: schedule_record.py, dest: "{{ __service_keeper_dir }}/schedule_record.py"}
-  - {copy: task_http.py, dest: "{{ __service_keeper_dir }}/task_http.py"}
-  - {copy: task_pool.py, dest: "{{ __service_keeper_dir }}/task_pool.py"}
-  - {copy: task_queue.py, dest: "{{ __service_keeper_dir }}/task_queue.py"}
-  - {copy: task_run.py, dest: "{{ __service_keeper_dir }}/task_run.py"}
-  - {copy: task_runner.py, dest: "{{ __service_keeper_dir }}/task_runner.py"}
-  - {copy: volumes.py, dest: "{{ __service_keeper_dir }}/volumes.py", mode: "0755"}
-  - {copy: volume_bucket.py, dest: "{{ __service_keeper_dir }}/volume_bucket.py"}
+__service_programs:
+  - {agent: jobs.program, dest: "{{ __service_agent_dir }}/jobs.py", mode: "0755"}
+  # Runners that are older than this file are replaced. Those of 0.1.0 behave the same, until tasks/ changes that.
+  - {agent: tasks.runner, dest: "{{ __service_agent_dir }}/task_runner.py",
+     same_as: e49edbe3a3df36aadf130f765fa4f62f421e3a86d2ecb2405fb03d00c3f2008c}
+  - {agent: volumes.program, dest: "{{ __service_agent_dir }}/volumes.py", mode: "0755"}
   - {src: volumes.service.j2, dest: /etc/systemd/system/freehold-volumes.service}
   - {src: volumes.timer.j2, dest: /etc/systemd/system/freehold-volumes.timer}
-  - {module_utils: service_host.py, dest: "{{ __service_keeper_dir }}/service_host.py"}
-  - {module_utils: service_record.py, dest: "{{ __service_keeper_dir }}/service_record.py"}
+__service_agent_files:
+  - {agent: replicas.agent, dest: "{{ __service_agent_dir }}/replicas.py", mode: "0755"}
   - {src: replicas.service.j2, dest: /etc/systemd/system/freehold-replicas.service}
-  - content: "{{ __service_keeper | to_nice_json(sort_keys=false) }}\n"
-    dest: "{{ __service_keeper_config }}"
+  - content: "{{ __service_agent | to_nice_json(sort_keys=false) }}\n"
+    dest: "{{ __service_agent_config }}"
     mode: "0600"
     secret: true
 

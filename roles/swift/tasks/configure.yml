@@ -19,8 +19,8 @@
 - name: Configure Swift
   freehold.platform.config_files:
     files:
-      - {copy: swift_lists.py, dest: "{{ __swift_program | dirname }}/swift_lists.py"}
-      - {copy: swift_node.py, dest: "{{ __swift_program }}", mode: "0755"}
+      - {agent: swift.lists, dest: "{{ __swift_program | dirname }}/swift_lists.py"}
+      - {agent: swift.node, dest: "{{ __swift_program }}", mode: "0755"}
       - {copy: swift.conf, dest: /etc/swift/swift.conf}
       - {src: swift.service.j2, dest: /etc/systemd/system/swift.service}
       - {content: "{{ __swift_node | to_nice_json }}\n", dest: /etc/swift/node.json}

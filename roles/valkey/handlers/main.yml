@@ -15,7 +15,10 @@
 - name: Restart the Sentinels
   ansible.builtin.command: systemctl try-restart valkey-own@*.sentinel.service  # noqa: command-instead-of-module
   changed_when: true
-  when: __valkey_own | length > 0
+  when:
+    - __valkey_own | length > 0
+    - __valkey_certified | default({}) is changed
+      or __valkey_written.changed_files | default([]) != [__valkey_spread_command]
   listen: Apply the settings of Valkey
 
 - name: Schedule a rolling restart of Valkey

@@ -8,6 +8,7 @@
       {{ [__valkey_load_command, __valkey_password_file, __valkey_address]
          + __valkey_instances | map(attribute='name') | list }}
   tags: [certificates]
+  register: __valkey_certified
   notify: Apply the settings of Valkey
 
 - name: Configure Valkey

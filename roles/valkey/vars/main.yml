@@ -116,14 +116,15 @@ __valkey_instance_files: >-
       'vars': {'instance': item, 'settings': __valkey_settings_common | combine(__valkey_settings[item.cluster])}}) -%}
   {%- endfor -%}
   {{ files }}
+__valkey_spread_command: /usr/local/lib/freehold/valkey-spread
 __valkey_trim_command: /usr/local/lib/freehold/valkey-trim-log
 __valkey_files:
-  - {copy: trim_log.py, dest: "{{ __valkey_trim_command }}", mode: "0755"}
+  - {agent: valkey.trim_log, dest: "{{ __valkey_trim_command }}", mode: "0755"}
   - {src: unit.conf.j2, dest: /etc/systemd/system/valkey-server@.service.d/freehold.conf}
   - {src: target.j2, dest: "/etc/systemd/system/{{ __valkey_target }}"}
   - {src: spread.service.j2, dest: /etc/systemd/system/freehold-valkey-spread.service}
   - {src: spread.timer.j2, dest: /etc/systemd/system/freehold-valkey-spread.timer}
-  - {module_utils: valkey_spread.py, dest: /usr/local/lib/freehold/valkey-spread, mode: "0755"}
+  - {agent: valkey.spread, dest: "{{ __valkey_spread_command }}", mode: "0755"}
   - {copy: load-certificate, dest: "{{ __valkey_load_command }}", mode: "0755"}
   - {content: "{{ valkey_admin_password }}", dest: "{{ __valkey_password_file }}", mode: "0600", secret: true}
   - src: users.acl.j2

@@ -33,7 +33,7 @@ __waf_content_types:
 __waf_files:
   - {src: rules.conf.j2, dest: "{{ __waf_dir }}/rules.conf", validate: "{{ __waf_check }} %s"}
   - {src: nginx.conf.j2, dest: "{{ __waf_dir }}/nginx.conf", validate: "{{ __waf_check }} %s"}
-  - {copy: waf-audit, dest: /usr/local/lib/freehold/waf-audit, mode: "0755"}
+  - {agent: edge.waf_audit, dest: /usr/local/lib/freehold/waf-audit, mode: "0755"}
   - {src: waf-audit.service.j2, dest: /etc/systemd/system/waf-audit.service}
   - {src: waf-audit.socket.j2, dest: /etc/systemd/system/waf-audit.socket}
   - {src: waf.service.j2, dest: /etc/systemd/system/waf.service}

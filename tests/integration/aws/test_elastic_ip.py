@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import importlib.util
 import json
 import os
 import socket
@@ -22,11 +21,11 @@ from unittest.mock import Mock
 import pytest
 from botocore.exceptions import ConnectTimeoutError
 
-from tests import ROOT
+from freehold_agent.edge import elastic_ip
 from tests.integration.aws.amazon import REGION, Amazon, complaints
 from tests.integration.aws.conftest import IMAGE
+from tests.support import agent
 
-PROGRAM = ROOT / "roles/keepalived/files/elastic_ip.py"
 NAME = "freehold-test-edge"
 HELD, NOT_HELD = "127.3.0.1", "192.0.2.30"  # addresses that this machine carries, and does not
 
@@ -94,7 +93,7 @@ class Account:
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
             systemd.bind(str(told))
             systemd.settimeout(60)
-            command = [sys.executable, str(PROGRAM), name, virtual, "10.40.0.18"]
+            command = [sys.executable, str(agent.installed("edge.elastic_ip")), name, virtual, "10.40.0.18"]
             with subprocess.Popen(command, env=env, stderr=subprocess.PIPE, text=True) as running:
                 try:
                     if name == NAME:
@@ -121,13 +120,9 @@ def account(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Account]:
 @pytest.fixture
 def program(account: Account, monkeypatch: pytest.MonkeyPatch) -> ModuleType:
     """Return the program as a module."""
-    spec = importlib.util.spec_from_file_location("elastic_ip", PROGRAM)
-    assert spec
-    assert spec.loader
-    spec.loader.exec_module(program := importlib.util.module_from_spec(spec))
     for name, value in account.amazon.environment.items():
         monkeypatch.setenv(name, value)
-    return program
+    return elastic_ip
 
 
 def until(condition: Any, seconds: float = 120) -> None:  # noqa: ANN401

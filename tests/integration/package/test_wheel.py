@@ -98,7 +98,7 @@ def test_the_package_requires_what_it_imports(wheel: Path) -> None:
         missing = {
             (name, imported)
             for name in modules
-            if "/roles/" not in name  # they run on hosts
+            if "/roles/" not in name and "/freehold_agent/" not in name  # they run on hosts
             for imported in _imported(archive.read(name).decode())
             if imported not in PROVIDED and not required & {one.lower() for one in known.get(imported, [])}
         }

@@ -16,7 +16,7 @@ from freehold.lab import images
 from freehold.lab.podman import podman
 from tests import ROOT
 from tests.integration.servers.s3_storage import SECRET, Storage
-from tests.support import plugins
+from tests.support import agent, plugins
 
 ROLE, CONFIG = ROOT / "roles/backup", "/etc/freehold/backup"
 PROGRAMS, DATA = "/usr/lib/postgresql/17/bin", "/var/lib/postgresql/17/main"
@@ -41,8 +41,8 @@ class Host:
 
     def call(self, statement: str) -> str:
         """Run a statement with the modules of the backup program."""
-        program = f"from freehold_backup import files, host, repository; {statement}"
-        return self.run(f"PYTHONPATH=/usr/local/lib/freehold/backup python3 -B -c {shlex.quote(program)}")
+        program = f"from freehold_agent.backup import files, host, repository; {statement}"
+        return self.run(f"PYTHONPATH=/opt python3 -B -c {shlex.quote(program)}")
 
     def sql(self, statement: str, port: int = 5432) -> str:
         """Return the answer of PostgreSQL."""
@@ -92,12 +92,15 @@ def started(storage: Storage) -> Iterator[Host]:
     """Start a host without a network. The storage's port on its loopback leads to the storage's socket."""
     image = images.derive("backup", images.install_script(*PACKAGES))
     host = Host(f"freehold-backup-{os.getpid()}-{os.urandom(3).hex()}")
-    volumes = (f"{ROLE}/files:/usr/local/lib/freehold/backup:ro", f"{storage.certificate.parent}:/srv/storage")
+    volumes = (
+        f"{ROOT}/freehold_agent:/opt/freehold_agent:ro",
+        f"{agent.installed('backup.program')}:/usr/local/sbin/freehold-backup:ro",
+        f"{storage.certificate.parent}:/srv/storage",
+    )
     options = ("--detach", "--network=none", "--systemd=always", *(f"--volume={volume}" for volume in volumes))
     try:
         podman("run", f"--name={host.name}", *options, image, "/sbin/init")
         host.run(f"""
-            install /usr/local/lib/freehold/backup/freehold-backup /usr/local/sbin
             mkdir -p {CONFIG} /var/lib/freehold-backup /var/lib/docker-registry
             useradd --system docker-registry
             timeout 60 sh -c 'until [ -d /run/postgresql ] && systemctl is-active -q basic.target; do sleep 0.2; done'

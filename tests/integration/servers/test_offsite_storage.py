@@ -212,7 +212,7 @@ def test_a_copied_history_does_not_hide_the_time_after_an_earlier_restore(storag
     host.ask(f"restore-fetch --to={before}")
     host.run(STOP)
     host.call(
-        "from freehold_backup.instance import *; it = Instance('restored'); it.finish(); it.folder.rename(live())"
+        "from freehold_agent.backup.instance import *; it = Instance('restored'); it.finish(); it.folder.rename(live())"
     )
     host.start_database()
     host.call("repository.back_up('offsite')")

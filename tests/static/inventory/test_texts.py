@@ -58,7 +58,7 @@ RAW = {
 # The roles that write files from entries, by a host that has them.
 FILES: dict[str, dict[str, object]] = {
     "app1": {
-        "service": "{{ __service_tree.files + __service_volume_files + __service_keeper_files }}",
+        "service": "{{ __service_tree.files + __service_volume_files + __service_agent_files }}",
         "host_proxy": "{{ __host_proxy_files }}",
         "firewall": [{"src": "freehold.nft.j2", "dest": "firewall.nft"}],
     },

@@ -39,7 +39,11 @@ def network(tmp_path: Path) -> Iterator[Network]:
     image = images.derive("edge", images.install_script(*PACKAGES))
     name = f"freehold-edge-{secrets.token_hex(3)}"
     options = ["--network=none", "--cap-add=NET_ADMIN,NET_RAW,SYS_ADMIN,SYS_NICE", "--security-opt=apparmor=unconfined"]
-    volumes = [f"--volume={tmp_path}:/hosts", f"--volume={ROOT}/roles:/roles:ro"]
+    volumes = [
+        f"--volume={tmp_path}:/hosts",
+        f"--volume={ROOT}/roles:/roles:ro",
+        f"--volume={ROOT}/freehold_agent:/agent:ro",
+    ]
     podman("run", "--detach", f"--name={name}", *options, *volumes, image, "sleep", "infinity")
     yield lambda edge, data: EdgeNetwork(name, tmp_path, edge, data)
     podman("rm", "--force", "--time=0", name)

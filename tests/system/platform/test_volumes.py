@@ -20,7 +20,7 @@ from botocore.exceptions import ClientError
 from freehold import paths
 from freehold.controller import playbooks
 from freehold.operations.backup.service_volumes import PROGRAM
-from tests.support import buckets, deploys, health, images, people, watch
+from tests.support import agent, buckets, deploys, health, images, people, watch
 from tests.support.commands import freehold
 from tests.support.needs import asked, converge, eventually, inside, variables_file
 from tests.support.site import Site
@@ -207,7 +207,9 @@ def test_a_converge_gives_earlier_backups_a_password(site: Site) -> None:
 
 def test_the_password_survives_interruptions(site: Site) -> None:
     checks = Path(__file__).with_name("volume_password_checks.py").read_text("utf-8")
-    site.ask(site.groups["app"][0], f"sudo PYTHONPATH={Path(PROGRAM).parent} python3 -B - {SETTINGS}", checks, SECONDS)
+    site.ask(
+        site.groups["app"][0], f"sudo python3 - {SETTINGS}", agent.with_modules("volumes.program", checks), SECONDS
+    )
 
 
 def test_the_key_of_the_backups_is_of_no_use_at_the_edge(site: Site) -> None:

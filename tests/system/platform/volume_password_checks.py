@@ -14,8 +14,8 @@ import uuid
 from pathlib import Path
 from typing import Any
 
-from service_host import FailedError
-from volume_bucket import Bucket
+from freehold_agent.processes import FailedError
+from freehold_agent.volumes.bucket import Bucket
 
 SETTINGS = json.loads(Path(sys.argv.pop()).read_bytes())
 

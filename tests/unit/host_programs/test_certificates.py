@@ -23,8 +23,8 @@ from cryptography.x509.oid import NameOID
 
 from freehold.model import components
 from tests import ROOT
+from tests.support import agent
 
-PROGRAM = ROOT / "ansible/plugins/module_utils/served_certificates.py"
 # They show their certificate to others, and present none at a port.
 CLIENTS = {"autoscaler", "grafana", "podman", "service", "syslog_ng"}
 # They read the file at each connection.
@@ -102,7 +102,9 @@ def serving(folder: Path, name: str) -> Iterator[Service]:
 def metrics(folder: Path, *services: str) -> dict[tuple[str, str], float]:
     """Run the program as the timer does, and return when the certificate ends that each port presents."""
     output = folder / "served.prom"
-    subprocess.run([sys.executable, "-I", PROGRAM, output, folder, "127.0.0.1", *services], check=True)
+    subprocess.run(
+        [sys.executable, "-I", agent.installed("pki.served"), output, folder, "127.0.0.1", *services], check=True
+    )
     found = re.findall(r'^host_\w+{certificate="(\w+)",port="(\d+)"} (\d+)$', output.read_text(), re.MULTILINE)
     return {(name, port): float(end) for name, port, end in found}
 

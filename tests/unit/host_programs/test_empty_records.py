@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from roles.backup.files.freehold_backup import host, schedule
-from tests.support import plugins
+from freehold_agent.backup import host, schedule
+from freehold_agent.services import host as services
 
 
 @pytest.fixture(params=[b"", bytes(40), b'{"images offsite": {"do'])
@@ -33,6 +33,5 @@ def test_backups_are_due_again(damaged: Path, monkeypatch: pytest.MonkeyPatch) -
 
 def test_a_host_remembers_no_replicas(damaged: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """It reads them from etcd again."""
-    module = plugins.load("module_utils/service_host")
-    monkeypatch.setattr(module, "REMEMBERED", str(damaged))
-    assert module.remembered_spread() == {"replicas": {}, "away": []}
+    monkeypatch.setattr(services, "REMEMBERED", str(damaged))
+    assert services.remembered_spread() == {"replicas": {}, "away": []}

@@ -5,15 +5,14 @@ tests/system/chaos has the restart itself.
 
 from __future__ import annotations
 
-import runpy
-import sys
 import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 
 from freehold.model.services import read_services
-from tests import ROOT
+from freehold_agent.replicas.hanging import answers
+from freehold_agent.services import host
 from tests.support import plugins
 
 services = plugins.load("filter/services")
@@ -51,11 +50,8 @@ def test_wrong_values_are_refused(keys: dict[str, object], cause: str) -> None:
     assert f"`hang_seconds` of blog {cause}" in problem.message
 
 
-def test_an_error_is_an_answer_and_a_closed_port_is_none(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_error_is_an_answer_and_a_closed_port_is_none() -> None:
     """The server answers 501."""
-    host = plugins.load("module_utils/service_host")
-    monkeypatch.setitem(sys.modules, "service_host", host)
-    answers = runpy.run_path(str(ROOT / "roles/service/files/hanging.py"))["answers"]
     with HTTPServer(("127.0.0.11", 0), BaseHTTPRequestHandler) as server:
         service = host.Service("blog", "web", "127.0.0", 1, server.server_port, "/", 0, "", pre_deploy=False)
         threading.Thread(target=server.handle_request, daemon=True).start()

@@ -14,9 +14,8 @@ from urllib.parse import parse_qs, urlsplit
 
 import pytest
 
-from tests import ROOT
+from tests.support import agent
 
-PROGRAM = ROOT / "roles/keepalived/files/hetzner"
 TOKEN, READER, SERVER = "token with spaces", "only reads", 42
 
 
@@ -104,7 +103,11 @@ def claim(api: str, *words: str, token: str = TOKEN, metadata: str = "metadata")
     """Run the program as keepalived's host does."""
     given = {"HCLOUD_ENDPOINT": api, "HCLOUD_METADATA": f"{api}/{metadata}", "CLAIM_TOKEN": token}
     return subprocess.run(
-        [sys.executable, PROGRAM, *words], env=os.environ | given, capture_output=True, text=True, check=False
+        [sys.executable, agent.installed("hetzner.floating_ip"), *words],
+        env=os.environ | given,
+        capture_output=True,
+        text=True,
+        check=False,
     )
 
 

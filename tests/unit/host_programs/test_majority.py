@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import importlib.util
 import json
 import socket
 import subprocess
@@ -12,14 +11,11 @@ from pathlib import Path
 import pytest
 import yaml
 
+from freehold_agent.edge import majority
 from tests import ROOT
+from tests.support import agent
 
 ROLES = ROOT / "roles"
-PROGRAM = ROLES / "keepalived/files/majority.py"
-SPEC = importlib.util.spec_from_file_location("majority", PROGRAM)
-assert SPEC
-assert SPEC.loader
-SPEC.loader.exec_module(majority := importlib.util.module_from_spec(SPEC))
 
 
 @pytest.mark.parametrize(
@@ -59,9 +55,11 @@ def test_a_standby_is_careful_and_a_holder_is_patient(holds_vip: bool, answers: 
 
 def run(command: str, folder: Path, port: int, *voters: str) -> subprocess.CompletedProcess[str]:
     """Run the program on the first of some edge hosts that all vote."""
-    settings = majority.Settings(voters[0], voters, port, voters, port, "", 0.15)
+    settings = majority.Settings(voters[0], [*voters], port, [*voters], port, "", 0.15)
     (file := folder / "voters.json").write_text(json.dumps(settings._asdict()))
-    return subprocess.run([sys.executable, PROGRAM, command, file], capture_output=True, text=True, check=False)
+    return subprocess.run(
+        [sys.executable, agent.installed("edge.majority"), command, file], capture_output=True, text=True, check=False
+    )
 
 
 def test_a_refusal_is_an_answer_and_silence_is_none(tmp_path: Path) -> None:

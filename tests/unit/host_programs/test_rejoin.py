@@ -2,19 +2,11 @@
 
 from __future__ import annotations
 
-import importlib.util
 from typing import Any
 
 import pytest
 
-from tests import ROOT
-
-PROGRAM = ROOT / "roles/patroni/files/rejoin.py"
-spec = importlib.util.spec_from_file_location("rejoin", PROGRAM)
-assert spec is not None
-assert spec.loader is not None
-rejoin = importlib.util.module_from_spec(spec)
-spec.loader.exec_module(rejoin)
+from freehold_agent.postgres import rejoin
 
 PRIMARY = {"state": "running", "role": "primary", "xlog": {"location": 687866200}, "timeline": 3}
 HISTORY = [

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import itertools
-import os
 import subprocess
 import sys
 import time
@@ -14,11 +13,10 @@ import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives import serialization
 
-from tests import ROOT
-from tests.support import plugins
+from freehold_agent.pki import series
+from tests.support import agent, plugins
 from tests.unit.host_programs.test_certificates import certify, serving
 
-series = plugins.load("module_utils/certificate_series")
 authority = plugins.load("modules/certificate_authority")
 DAY = 86400
 
@@ -58,9 +56,8 @@ def give(folder: Path, name: str, due_days: list[int], reload: list[str], ports:
 
 def renew(folder: Path) -> subprocess.CompletedProcess[str]:
     """Run the program as the timer does."""
-    env = {**os.environ, "PYTHONPATH": str(plugins.FOLDER / "module_utils")}
-    command = [sys.executable, "-B", str(ROOT / "roles/pki/files/renew.py"), str(folder)]
-    return subprocess.run(command, capture_output=True, text=True, check=False, env=env)
+    command = [sys.executable, str(agent.installed("pki.renew")), str(folder)]
+    return subprocess.run(command, capture_output=True, text=True, check=False)
 
 
 @pytest.mark.parametrize(

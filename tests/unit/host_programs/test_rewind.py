@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from roles.backup.files.freehold_backup import rewind
-from roles.backup.files.freehold_backup.s3 import Bucket
+from freehold_agent.backup import rewind
+from freehold_agent.backup.s3 import Bucket
 
 OWN = ["controller/1", "platform-upload.bin", "platform/1.bin", "postgresql/backup/main/backup.info", "valkey/a/1.bin"]
 OTHERS = ["images-of-the-blog/a.png", "invoice.pdf", "staging/controller/1", "staging/postgresql/archive/1"]

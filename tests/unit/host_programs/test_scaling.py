@@ -5,14 +5,11 @@ The rules are rendered as the role does it, of one service a promise, and promto
 
 from __future__ import annotations
 
-import importlib.util
 import subprocess
-import sys
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
-from types import ModuleType
 from typing import Any
 
 import pytest
@@ -21,8 +18,13 @@ import yaml
 from freehold.controller import prerequisites
 from freehold.controller.progress import phase
 from freehold.dev import checks
+from freehold_agent import autoscaler
+from freehold_agent.etcd import UnreachableError
+from freehold_agent.replicas import agent as replicas
+from freehold_agent.services import host as service_host
 from tests import ROOT
 from tests.static.inventory.conftest import run_playbook
+from tests.support import plugins
 
 EVERY = 2  # seconds, of figures and rules
 LONG = 100  # of them
@@ -30,24 +32,7 @@ HOSTS = ("app1", "app2", "app3")
 AT_ONCE = {"window_seconds": 0}
 
 
-def _module(path: str) -> ModuleType:
-    """Return a file of a role as a module; what it imports of other roles is to be loaded before."""
-    spec = importlib.util.spec_from_file_location(Path(path).stem, ROOT / path)
-    assert spec is not None
-    assert spec.loader is not None
-    module = importlib.util.module_from_spec(spec)
-    sys.modules[spec.name] = module
-    spec.loader.exec_module(module)
-    return module
-
-
-scaling = _module("ansible/plugins/filter/scaling.py")
-for imported in ("service_record", "service_host"):
-    _module(f"ansible/plugins/module_utils/{imported}.py")
-autoscaler = _module("roles/autoscaler/files/autoscaler.py")
-_module("roles/service/files/schedule_record.py")
-_module("roles/service/files/hanging.py")
-replicas = _module("roles/service/files/replicas.py")
+scaling = plugins.load("filter/scaling")
 
 
 def steady(value: float, count: int = LONG) -> str:
@@ -675,13 +660,13 @@ def test_of_hosts_that_are_dead_the_others_have_the_replicas(count: int, away: l
     assert placed == shares
     with pytest.MonkeyPatch.context() as patch:
         spread = {"replicas": recorded, "away": away}
-        for name in ("Record", "Units", "HostProxy"):
+        for name in ("Record", "HostProxy"):
             patch.setattr(replicas, name, lambda _: None)
         patch.setattr(replicas, "remembered_spread", lambda: spread)
         entry = {"name": "orders-api", "hosts": list(HOSTS), "min": POLICY["min"], "max": POLICY["max"]}
         entry |= {"kind": "web", "network": "10.0.1", "port": 8080, "health": "/", "drain_seconds": 1}
         config = {"record": {}, "runs": {}, "socket": "", "services": [entry]}
-        kept = [replicas.Keeper(config | {"host": host}).service("orders-api").replicas for host in HOSTS]
+        kept = [replicas.Agent(config | {"host": host}).service("orders-api").replicas for host in HOSTS]
     assert kept == shares
 
 
@@ -761,7 +746,7 @@ class Around:
     def scalings(self, _folder: str) -> dict[str, Any]:
         """Return the record."""
         if not self.etcd:
-            raise autoscaler.RecordUnreachableError
+            raise UnreachableError
         return self.entries
 
     def scale(self, _name: str, count: int, **_: object) -> bool:
@@ -857,8 +842,8 @@ def test_a_policy_begins_with_as_many_hosts_as_there_are(present: int, begins: l
     assert around.recorded == begins
 
 
-def test_replicas_of_a_service_with_a_zero_in_its_name() -> None:
-    host = sys.modules["service_host"]
+def test_replicas_of_a_service_with_a_zero_in_its_name(monkeypatch: pytest.MonkeyPatch) -> None:
     shown = "\n\n".join(f"Id=svc-{unit}.service\nActiveState=active" for unit in ("web10@2", "web1@1"))
-    service = host.Service("web10", "web", "10.89.7", 1, 80, "/", 1, "", pre_deploy=False)
-    assert host.Units(lambda _: (0, shown, "")).alive_of(service) == [2]
+    monkeypatch.setattr(service_host, "run", lambda *_: shown)
+    service = service_host.Service("web10", "web", "10.89.7", 1, 80, "/", 1, "", pre_deploy=False)
+    assert service_host.Units().alive_of(service) == [2]

@@ -4,16 +4,12 @@ from __future__ import annotations
 
 import json
 import subprocess
-import sys
 
 import pytest
 from ansible_collections.freehold.platform.plugins.filter.needs import all_needs
 
-from tests import ROOT
-
-sys.path += [str(ROOT / "roles/service/files"), str(ROOT / "ansible/plugins/module_utils")]
-from task_http import JSON, TEXT, response_of
-from task_run import FAILED, TIMED_OUT, WORKED, exchange
+from freehold_agent.tasks.run import FAILED, TIMED_OUT, WORKED, exchange
+from freehold_agent.tasks.web import JSON, TEXT, response_of
 
 ENTRY = {"name": "thumbs", "kind": "task", "routes": [{}]}
 

@@ -1,6 +1,6 @@
 """Which snapshots of a Valkey are deleted. tests/system/platform/test_needs_valkey.py restores one."""
 
-from roles.backup.files.freehold_backup.valkeys import surplus
+from freehold_agent.backup.valkeys import surplus
 
 
 def test_recent_snapshots_stay_and_the_last_one_of_each_day() -> None:

@@ -7,9 +7,9 @@ from typing import Any
 import pytest
 
 from freehold.operations.platform import update
+from freehold_agent.host import updates as pending_updates
 from tests.support import plugins
 
-pending_updates = plugins.load("module_utils/pending_updates")
 update_plan = plugins.load("filter/updates").update_plan
 
 SIMULATION = """\

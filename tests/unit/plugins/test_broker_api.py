@@ -3,26 +3,17 @@
 from __future__ import annotations
 
 import http.server
-import importlib.util
 import ssl
-import sys
 import threading
 import time
 from pathlib import Path
 
 import pytest
 
-from tests import ROOT
+from freehold_agent import rabbitmq
 from tests.support.certificates import certify
 
 IDLE_SECONDS = 0.2
-PROGRAM = ROOT / "ansible/plugins/module_utils/rabbitmq_spread.py"
-spec = importlib.util.spec_from_file_location("rabbitmq_spread", PROGRAM)
-assert spec is not None
-assert spec.loader is not None
-rabbitmq_spread = importlib.util.module_from_spec(spec)
-sys.modules[spec.name] = rabbitmq_spread
-spec.loader.exec_module(rabbitmq_spread)
 
 
 def test_a_connection_that_was_closed_while_idle_is_opened_again(tmp_path: Path) -> None:
@@ -45,7 +36,7 @@ def test_a_connection_that_was_closed_while_idle_is_opened_again(tmp_path: Path)
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
         server.socket = context.wrap_socket(server.socket, server_side=True)
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        api = rabbitmq_spread.Api("127.0.0.1", server.server_port, user="u", password="", ca_file=str(file))
+        api = rabbitmq.Api("127.0.0.1", {"port": server.server_port, "user": "u", "password": "", "ca_file": file})
         api.call("POST", "definitions", body={"users": []})
         time.sleep(5 * IDLE_SECONDS)
         api.call("POST", "definitions", body={"bindings": []})
@@ -53,5 +44,5 @@ def test_a_connection_that_was_closed_while_idle_is_opened_again(tmp_path: Path)
         server.shutdown()
     first, second = answered
     assert first != second
-    with pytest.raises(rabbitmq_spread.ApiError, match="refused"):
+    with pytest.raises(rabbitmq.ApiError, match="refused"):
         api.call("POST", "definitions", body={})

@@ -1,0 +1,1 @@
+"""Small programs for a host's packages, operators and containers."""

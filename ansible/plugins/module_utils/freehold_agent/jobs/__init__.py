@@ -1,0 +1,1 @@
+"""Single commands and schedules of services."""

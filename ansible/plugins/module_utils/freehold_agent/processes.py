@@ -1,0 +1,34 @@
+"""Run other programs, and end this one in order."""
+
+from __future__ import annotations
+
+import signal
+import subprocess
+import sys
+from typing import Any
+
+
+class FailedError(OSError):
+    """A failure, with a message for the operator."""
+
+
+def run(*command: str, stdin: str = "", check: bool = True, **options: Any) -> str:  # noqa: ANN401
+    """Return what a command printed; raise FailedError if it fails. `options` are those of subprocess.run."""
+    try:
+        done = subprocess.run(command, input=stdin, capture_output=True, errors="replace", check=False, **options)
+    except subprocess.TimeoutExpired as error:
+        raise FailedError(str(error)) from error
+    if check and done.returncode:
+        raise FailedError(f"{' '.join(command):.120} failed: {(done.stderr or done.stdout).strip()[-2000:]}")
+    return str(done.stdout).strip()
+
+
+def succeeds(*command: str, cwd: str | None = None) -> bool:
+    """Return whether a command ends with status 0."""
+    return subprocess.run(command, input=b"", capture_output=True, check=False, cwd=cwd).returncode == 0
+
+
+def exit_on(*numbers: signal.Signals) -> None:
+    """Let these signals raise SystemExit, so that the program cleans up."""
+    for number in numbers:
+        signal.signal(number, lambda received, _: sys.exit(128 + received))

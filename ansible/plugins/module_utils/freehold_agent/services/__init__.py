@@ -1,0 +1,1 @@
+"""What the programs and modules for services share: the replicas of a host, and the record in etcd."""

@@ -1,0 +1,1 @@
+"""The volumes of services, and their backups."""
