@@ -107,7 +107,7 @@ __backup_rules:
     msg: "backup_offsite: {{ __backup_offsite_problem }}"
   - that: not backup_offsite or topology_backup_hosts | length > 0
     msg: >-
-      backup_offsite is set, but there are no backups without backup_passphrase and swift_secret. `make -s secrets`
+      backup_offsite is set, but there are no backups without backup_passphrase and swift_secret. `freehold secrets`
       prints new ones.
   - that: backup_passphrase | string | length == 0 or backup_passphrase | string | length >= 20
     msg: "backup_passphrase must have at least 20 characters (it has {{ backup_passphrase | string | length }})."

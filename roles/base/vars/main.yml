@@ -44,7 +44,7 @@ __base_rules:
       queues. Remove its entries from `services`.
   - that: needs_secret | default('') | string | length > 0 or not topology_needs | freehold.platform.has_passwords
     msg: >-
-      needs_secret is empty, and the passwords for `needs` of services are derived from it. In the lab `make up`
+      needs_secret is empty, and the passwords for `needs` of services are derived from it. In the lab `freehold up`
       generates it; elsewhere set it in inventories/NAME/group_vars/all/vault.yml.
   - that: topology_operators | freehold.platform.operator_problems | length == 0
     msg: "topology_operators: {{ topology_operators | freehold.platform.operator_problems | join('; ') }}."
@@ -80,8 +80,8 @@ __base_rules:
       group identity, or remove `encryption` from the `needs` of all services.
   - that: ansible_version.full is version(__base_oldest_ansible, '>=')
     msg: >-
-      ansible-core must be {{ __base_oldest_ansible }} or newer (it is {{ ansible_version.full }}). Run `make venv` to
-      install it.
+      ansible-core must be {{ __base_oldest_ansible }} or newer (it is {{ ansible_version.full }}). Use the Ansible
+      that is installed with `freehold` (docs/how-to/install.md).
   - that: __base_missing_groups | length == 0
     msg: >-
       groups without a host: {{ __base_missing_groups | join(', ') }}. Each needs at least one in

@@ -27,7 +27,7 @@ __edge_dns_rules:
   - that: topology_dns_seconds | int in range(1, 301)
     msg: "topology_dns_seconds must be from 1 to 300 (it is {{ topology_dns_seconds }})."
   - that: not topology_dns_zone or edge_dns_secret | length > 0
-    msg: topology_dns_zone needs edge_dns_secret. `make -s secrets` prints a new one for your vault.
+    msg: topology_dns_zone needs edge_dns_secret. `freehold secrets` prints a new one for your vault.
   - that: __edge_dns_strangers | length == 0
     msg: >-
       edge_dns_addresses and edge_dns_weights must name edge hosts (they have {{ __edge_dns_strangers | join(', ') }}).

@@ -55,12 +55,12 @@ __etcd_rules:
       the cluster fails if that zone fails. Spread them over three zones.
   - that: etcd_root_password | length > 0
     msg: >-
-      etcd_root_password is empty. In the lab `make up` generates it; elsewhere set it in
+      etcd_root_password is empty. In the lab `freehold up` generates it; elsewhere set it in
       inventories/NAME/group_vars/all/vault.yml.
   - that: etcd_users | map(attribute='password') | reject | length == 0
     msg: >-
       etcd_users: no password for {{ etcd_users | rejectattr('password') | map(attribute='name') | join(', ') }}. In the
-      lab `make up` generates etcd_autoscaler_password, etcd_deploy_password, etcd_replicas_password and
+      lab `freehold up` generates etcd_autoscaler_password, etcd_deploy_password, etcd_replicas_password and
       patroni_etcd_password; elsewhere set them in inventories/NAME/group_vars/all/vault.yml.
   - that: etcd_election_ms >= 5 * etcd_heartbeat_ms
     msg: >-

@@ -64,8 +64,8 @@ __grafana_rules:
       not __grafana_given
       or [grafana_admin_password, grafana_secret_key, grafana_oidc_client_secret] | select | length == 3
     msg: >-
-      grafana_admin_password, grafana_secret_key and grafana_oidc_client_secret must not be empty. In the lab `make up`
-      generates them; elsewhere set them in inventories/NAME/group_vars/all/vault.yml.
+      grafana_admin_password, grafana_secret_key and grafana_oidc_client_secret must not be empty. In the lab
+      `freehold up` generates them; elsewhere set them in inventories/NAME/group_vars/all/vault.yml.
   - that: inventory_hostname in groups['prometheus'] | default([])
     msg: >-
       {{ inventory_hostname }} is in the group grafana, but not in prometheus, whose metrics Grafana shows. Put it into

@@ -271,7 +271,7 @@ __haproxy_rules:
       haproxy_acme_names. Names with * need haproxy_acme_dns.
   - that: not haproxy_acme | bool or haproxy_acme_account_secret | length > 0
     msg: >-
-      haproxy_acme needs haproxy_acme_account_secret. `make -s secrets` prints a new one for your vault.
+      haproxy_acme needs haproxy_acme_account_secret. `freehold secrets` prints a new one for your vault.
   - that: not haproxy_acme | bool or haproxy_acme_directory is match('https://[^\s]+$')
     msg: >-
       haproxy_acme_directory must be the https address of an ACME directory (it is '{{ haproxy_acme_directory }}').

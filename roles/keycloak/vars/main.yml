@@ -162,21 +162,21 @@ __keycloak_rules:
     msg: "services: {{ __keycloak_clashes | join('. ') }}. Give the need another `name`."
   - that: keycloak_admin_secret | length > 0
     msg: >-
-      keycloak_admin_secret is empty. In the lab `make up` generates it; elsewhere set it in
+      keycloak_admin_secret is empty. In the lab `freehold up` generates it; elsewhere set it in
       inventories/NAME/group_vars/all/vault.yml.
   - that: keycloak_database_password | length > 0
     msg: >-
-      keycloak_database_password is empty. In the lab `make up` generates it; elsewhere set it in
+      keycloak_database_password is empty. In the lab `freehold up` generates it; elsewhere set it in
       inventories/NAME/group_vars/all/vault.yml.
   - that: keycloak_machines | rejectattr('secret') | length == 0
     msg: >-
       keycloak_machines: `secret` is empty for {{ keycloak_machines | rejectattr('secret') | map(attribute='name') |
-      join(', ') }}. In the lab `make up` generates keycloak_NAME_secret; elsewhere set it in
+      join(', ') }}. In the lab `freehold up` generates keycloak_NAME_secret; elsewhere set it in
       inventories/NAME/group_vars/all/vault.yml.
   - that: __keycloak_browsers | rejectattr('secret') | length == 0
     msg: >-
       keycloak_browsers: `secret` is empty for {{ __keycloak_browsers | rejectattr('secret') | map(attribute='name') |
-      join(', ') }}. In the lab `make up` generates NAME_oidc_client_secret; elsewhere
+      join(', ') }}. In the lab `freehold up` generates NAME_oidc_client_secret; elsewhere
       set it in inventories/NAME/group_vars/all/vault.yml.
   - that: >-
       keycloak_browsers | map(attribute='redirect_uris') | flatten | reject('match', 'https://[^/*]+/[^*]*$')

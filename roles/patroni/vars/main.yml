@@ -248,24 +248,24 @@ __patroni_rules:
       several zones.
   - that: patroni_replication_password | length > 0
     msg: >-
-      patroni_replication_password is empty. In the lab `make up` generates it; elsewhere set it in
+      patroni_replication_password is empty. In the lab `freehold up` generates it; elsewhere set it in
       inventories/NAME/group_vars/all/vault.yml.
   - that: patroni_rewind_password | length > 0
     msg: >-
-      patroni_rewind_password is empty. In the lab `make up` generates it; elsewhere set it in
+      patroni_rewind_password is empty. In the lab `freehold up` generates it; elsewhere set it in
       inventories/NAME/group_vars/all/vault.yml.
   - that: "'$$' not in patroni_replication_password and '$$' not in patroni_rewind_password"
     msg: >-
       patroni_replication_password and patroni_rewind_password must not contain $$, or Patroni cannot create these
-      users. `make -s secrets` prints new ones.
+      users. `freehold secrets` prints new ones.
   - that: patroni_etcd_password | length > 0
     msg: >-
-      patroni_etcd_password is empty. In the lab `make up` generates it; elsewhere set it in
+      patroni_etcd_password is empty. In the lab `freehold up` generates it; elsewhere set it in
       inventories/NAME/group_vars/all/vault.yml.
   - that: patroni_users | map(attribute='password') | reject | length == 0
     msg: >-
       patroni_users: no password for {{ patroni_users | rejectattr('password') | map(attribute='name') | join(', ') }}.
-      In the lab `make up` generates NAME_database_password; elsewhere set it in
+      In the lab `freehold up` generates NAME_database_password; elsewhere set it in
       inventories/NAME/group_vars/all/vault.yml.
   - that: patroni_ttl >= 20
     msg: "patroni_ttl must be at least 20 (it is {{ patroni_ttl }})."

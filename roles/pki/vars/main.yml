@@ -11,7 +11,7 @@ __pki_rules:
   - that: topology_state_dir | length > 0
     msg: >-
       topology_state_dir is empty. Set it to a folder on the controller, which will hold this environment's CA. In the
-      lab, `make up` sets it.
+      lab, `freehold up` sets it.
   - that: topology_certificate_renew_days | float < topology_certificate_days | float
     msg: >-
       topology_certificate_renew_days must be less than topology_certificate_days, {{ topology_certificate_days }} (it

@@ -215,14 +215,14 @@ __rabbitmq_rules:
       {{ rabbitmq_max_queues }}).
   - that: __rabbitmq_empty_secrets | length == 0
     msg: >-
-      {{ __rabbitmq_empty_secrets | join(' and ') }} is empty. In the lab `make up` generates it; elsewhere set it in
-      inventories/NAME/group_vars/all/vault.yml.
+      {{ __rabbitmq_empty_secrets | join(' and ') }} is empty. In the lab `freehold up` generates it; elsewhere set it
+      in inventories/NAME/group_vars/all/vault.yml.
   - that: rabbitmq_erlang_cookie is match('^[ -~]{0,255}$')
-    msg: rabbitmq_erlang_cookie must have at most 255 characters, all ASCII. `make -s secrets` prints a new one.
+    msg: rabbitmq_erlang_cookie must have at most 255 characters, all ASCII. `freehold secrets` prints a new one.
   - that: rabbitmq_users | rejectattr('password') | length == 0
     msg: >-
       rabbitmq_users: no password for {{ rabbitmq_users | rejectattr('password') | map(attribute='name')
-      | join(', ') }}. In the lab `make up` generates NAME_rabbitmq_password; elsewhere set it in
+      | join(', ') }}. In the lab `freehold up` generates NAME_rabbitmq_password; elsewhere set it in
       inventories/NAME/group_vars/all/vault.yml.
   - that: __rabbitmq_user_names | unique | length == __rabbitmq_user_names | length
     msg: >-

@@ -1,5 +1,5 @@
 ---
-# Only the preflight and `make docs` read this file, as with the role topology. The defaults are in app/platform.yml.
+# Only the preflight and `freehold docs` read this file, as with the role topology. The defaults are in app/platform.yml.
 argument_specs:
   shared:
     short_description: The variables of the sample shop, from app/platform.yml

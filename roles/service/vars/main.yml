@@ -109,7 +109,7 @@ __service_rules:
     msg: "services: {{ __service_clashes | join('. ') }}. Remove one of them."
   - that: __service_empty_secrets | length == 0
     msg: >-
-      services: the secret {{ __service_empty_secrets | join(', ') }} is unknown or empty. In the lab `make up`
+      services: the secret {{ __service_empty_secrets | join(', ') }} is unknown or empty. In the lab `freehold up`
       generates it; elsewhere set it in inventories/NAME/group_vars/all/vault.yml.
   - that: __service_budget_mb | int <= memory_mb | int
     msg: >-
@@ -118,11 +118,11 @@ __service_rules:
       more memory.
   - that: __service_etcd_password | length > 0
     msg: >-
-      etcd_deploy_password is empty. In the lab `make up` generates it; elsewhere set it in
+      etcd_deploy_password is empty. In the lab `freehold up` generates it; elsewhere set it in
       inventories/NAME/group_vars/all/vault.yml.
   - that: __service_agent_password | length > 0
     msg: >-
-      etcd_replicas_password is empty. In the lab `make up` generates it; elsewhere set it in
+      etcd_replicas_password is empty. In the lab `freehold up` generates it; elsewhere set it in
       inventories/NAME/group_vars/all/vault.yml.
   - that: __service_all | selectattr('schedules') | length == 0
       or 'schedules' in etcd_users | default([{'name':'schedules'}]) | map(attribute='name')

@@ -248,12 +248,13 @@ __valkey_rules:
       more than half of its {{ __valkey_host_memory_mb }} MB. Lower them or raise memory_mb.
   - that: __valkey_empty_passwords | length == 0
     msg: >-
-      {{ __valkey_empty_passwords | join(' and ') }} is empty. In the lab `make up` generates it; elsewhere set it in
-      inventories/NAME/group_vars/all/vault.yml.
+      {{ __valkey_empty_passwords | join(' and ') }} is empty. In the lab `freehold up` generates it; elsewhere set it
+      in inventories/NAME/group_vars/all/vault.yml.
   - that: valkey_users | rejectattr('password') | length == 0
     msg: >-
       valkey_users: no password for {{ valkey_users | rejectattr('password') | map(attribute='name') | join(', ') }}. In
-      the lab `make up` generates NAME_valkey_password; elsewhere set it in inventories/NAME/group_vars/all/vault.yml.
+      the lab `freehold up` generates NAME_valkey_password; elsewhere set it in
+      inventories/NAME/group_vars/all/vault.yml.
   - that: __valkey_user_names | unique | length == __valkey_user_names | length
     msg: >-
       valkey_users: names must be unique, and default, admin, node and monitor are reserved (the names are

@@ -38,7 +38,7 @@ base:
   - vars: {__base_name: dätä}
     says: ["dätä: the name of a host must have", all ASCII]
   - vars: {__base_oldest_ansible: "99.1"}
-    says: [ansible-core must be 99.1 or newer, make venv]
+    says: [ansible-core must be 99.1 or newer, docs/how-to/install.md]
   - vars: {address: "2001:db8::49"}
     says: [address of data1 must be an IPv4 address, "2001:db8::49", IPv6]
   - vars: {address: data1.example.com}
@@ -120,7 +120,7 @@ etcd:
       etcd_deploy_password: "{{ 'ä' * 37 }}"
     says: ["at most 72 bytes (too long: patroni, deploy)"]
   - vars: {etcd_root_password: ""}
-    says: [etcd_root_password is empty, make up, vault.yml]
+    says: [etcd_root_password is empty, freehold up, vault.yml]
   - vars: {etcd_election_ms: 200, etcd_heartbeat_ms: 100}
     says: ["etcd_election_ms must be at least 500, five times etcd_heartbeat_ms (it is 200)"]
   - vars: {etcd_users: [{name: deploy, password: "", role: deploy, prefixes: []}]}
@@ -187,7 +187,7 @@ keycloak:
     vars: {keycloak_own_audiences: true}
     says: ["`needs.login` of orders-api uses the name orders, and so does an audience of keycloak_client_scopes"]
   - vars: {keycloak_admin_secret: ""}
-    says: [keycloak_admin_secret is empty, make up, vault.yml]
+    says: [keycloak_admin_secret is empty, freehold up, vault.yml]
   - vars: {keycloak_database_password: ""}
     says: [keycloak_database_password is empty]
   - vars: {keycloak_smoke_secret: ""}
@@ -207,7 +207,7 @@ keycloak:
   - vars: {keycloak_machines: [{name: shop, secret: x, scopes: [moon]}]}
     says: ["keycloak_machines, keycloak_browsers: the scope moon is missing in keycloak_client_scopes"]
   - vars: {orders_oidc_client_secret: ""}
-    says: ["keycloak_browsers: `secret` is empty for orders-web", make up, vault.yml]
+    says: ["keycloak_browsers: `secret` is empty for orders-web", freehold up, vault.yml]
   - vars: {keycloak_browsers: [{name: shop, secret: x, redirect_uris: ["https://shop.example.com/*"]}]}
     says: ["keycloak_browsers: redirect_uris must have the form https://NAME/PATH (not https://shop.example.com/*)"]
   - vars: {keycloak_browsers: [{name: smoke, secret: x, redirect_uris: ["https://shop.example.com/back"]}]}
@@ -258,9 +258,9 @@ service:
   - change: {secrets: [no_such_secret]}
     says: [the secret no_such_secret is unknown or empty]
   - vars: {orders_hmac_key: ""}
-    says: [the secret orders_hmac_key is unknown or empty, make up, vault.yml]
+    says: [the secret orders_hmac_key is unknown or empty, freehold up, vault.yml]
   - vars: {orders_field_key: ""}
-    says: [the secret orders_field_key is unknown or empty, make up, vault.yml]
+    says: [the secret orders_field_key is unknown or empty, freehold up, vault.yml]
   - change: {egress: [moon]}
     says: ["services: the egress moon is unknown"]
   - change: {hosts: nobody}
@@ -300,10 +300,10 @@ service:
   - change: {scaling: {min: 1, max: 2, metrics: [{name: cpu, target: 0.7}], up: {step: 0}}}
     says: ["`step` must be at least 1"]
   - vars: {etcd_replicas_password: ""}
-    says: [etcd_replicas_password is empty, make up, vault.yml]
+    says: [etcd_replicas_password is empty, freehold up, vault.yml]
 autoscaler:
   - vars: {etcd_autoscaler_password: ""}
-    says: [etcd_autoscaler_password is empty, make up, vault.yml]
+    says: [etcd_autoscaler_password is empty, freehold up, vault.yml]
   - vars: {topology_host_scaling: {min: 3}}
     says: ["topology_host_scaling must have `min`, `max` and `metrics`, or be empty. Missing: max, metrics"]
   - vars: {topology_host_scaling: {min: 3, max: 2, metrics: [{name: cpu, target: 0.7}]}}
@@ -343,7 +343,7 @@ haproxy:
   - vars: {haproxy_acme: true, haproxy_acme_account_secret: secret}
     says: [certifies only names in the public DNS, "Set topology_url"]
   - vars: {haproxy_acme: true, topology_url: "https://Shop.Example.com", haproxy_acme_account_secret: ""}
-    says: [haproxy_acme needs haproxy_acme_account_secret, make -s secrets]
+    says: [haproxy_acme needs haproxy_acme_account_secret, freehold secrets]
   - vars: {haproxy_acme: true, haproxy_acme_directory: "http://ca.example.com", haproxy_certificate: /nowhere.pem}
     says: [haproxy_acme and haproxy_certificate are both set, "(it is 'http://ca.example.com')"]
   - vars: {haproxy_acme: true, haproxy_acme_names: ["*.example.com"]}
@@ -454,7 +454,7 @@ grafana:
   - vars: {grafana_dashboard_files: [/nowhere/shop]}
     says: [grafana_dashboard_files must have absolute paths of files, /nowhere/shop]
   - vars: {__grafana_given: true, grafana_secret_key: ""}
-    says: [grafana_secret_key, must not be empty, make up, vault.yml]
+    says: [grafana_secret_key, must not be empty, freehold up, vault.yml]
   - vars: {topology_loki_hosts: [ops2]}
     says: ["ops1 is in the group grafana, but not in logs"]
   - vars: {topology_jaeger_hosts: [ops2]}

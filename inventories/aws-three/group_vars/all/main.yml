@@ -45,7 +45,7 @@ fleet_aws_app: {instance_type: c7i.large, disk_gb: 30, min: 0, max: 2}
 # The temporary host from which ansible/image.yml builds their image.
 fleet_builders: {app: {address: 10.40.48.10, zone: a}}
 fleet_hosts_max: "{{ groups['node'] | length + fleet_aws_app.max }}"
-# The first image of each service, as `make prepare` built it.
+# The first image of each service, as `freehold prepare` built it.
 topology_service_images: >-
   {{ lookup('ansible.builtin.file', topology_state_dir ~ '/images.json') | from_json
      if (topology_state_dir ~ '/images.json') is file else {} }}

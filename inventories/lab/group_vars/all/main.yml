@@ -41,7 +41,7 @@ base_rollback_seconds: 120
 firewall_rollback_seconds: 120
 
 # Four replicas fit on an app host. The CPU load would not show whether another host helps, because all hosts share the
-# CPUs of this machine. `make autoscale` adds and removes the hosts.
+# CPUs of this machine. `freehold autoscale` adds and removes the hosts.
 topology_host_scaling:
   min: "{{ lab_app_hosts | int }}"
   max: "{{ lab_app_hosts | int + 2 }}"
