@@ -123,6 +123,5 @@ TEXT = text("(?s).*", "a text")
 SWITCH = Form(_switch, "true or false")
 DECIMAL = Form(_decimal, "a number")
 WHOLE = Form(_whole, "a whole number")
-# Of a command. YAML reads words such as 10 and {} as no texts, and the units on hosts have those without quotes.
-WORD = Form(lambda value: "null" if value is None else value, "")
+# Also null. YAML reads words of a command such as 10 and null as no texts, and units have those without quotes.
 ANYTHING = Form(lambda value: value, "")

@@ -14,7 +14,7 @@ from freehold.model.section import Place, Section
 MAX_SCHEDULES = 50
 DEFAULT_ZONE = "UTC"
 RETRIES = forms.number(0, 10)
-_COMMAND = forms.list_of(forms.WORD, "a list such as [python, report.py]")
+_COMMAND = forms.list_of(forms.ANYTHING, "a list such as [python, report.py]")
 
 
 @cache

@@ -164,7 +164,8 @@ def _read_key(key: Key, value: object, place: Place) -> Any:  # noqa: ANN401  (t
     if not key.is_list:
         return _read_value(key, value, place)
     if isinstance(value, list):
-        return tuple(read for item in value if (read := _read_value(key, item, place)) is not None)
+        items = (_read_value(key, item, place) for item in value)
+        return tuple(one for one in items if one is not None or key.form is forms.ANYTHING)
     if isinstance(value, Mapping):
         place.refuse("a list", value, "wrong type")
     elif value != "":

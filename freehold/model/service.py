@@ -39,7 +39,7 @@ HealthPath = Annotated[str, forms.optional_text(f"/{_PROXY_WORD}", "a path such 
 # In the host proxy's `set-path`, % starts an expression.
 MetricsPath = Annotated[str, forms.optional_text(f"(?!.*%)/{_PROXY_WORD}", "a path such as /metrics, without %")]
 HangSeconds = Annotated[int, Form(_hang_seconds, f"at least {MIN_HANG_SECONDS}, or 0 for never")]
-Command = tuple[Annotated[object, forms.WORD], ...]
+Command = tuple[object, ...]
 Variables = tuple[Annotated[str, forms.text(r"\w[\w.-]*", "a list of names of variables")], ...]
 Targets = tuple[Annotated[str, forms.text(r"[\w.-]+", "a list of names from topology_endpoints")], ...]
 Settings = Annotated[

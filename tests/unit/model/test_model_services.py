@@ -44,7 +44,7 @@ def test_defaults_follow_from_other_keys(keys: dict[str, object], expected: dict
 
 def test_values_that_units_already_have_stay_as_written() -> None:
     """Another spelling would restart the replicas."""
-    written = {"command": ["find", "-mtime", 7, "-exec", "rm", {}, "+"], "memory_mb": 512.0, "cpus": 2}
+    written = {"command": ["find", "-mtime", 7, "-exec", "rm", {}, None, "+"], "memory_mb": 512.0, "cpus": 2}
     (entry,) = complete_services([SHOP | written], {})
     assert json.dumps([entry[key] for key in written]) == json.dumps(list(written.values()))
 
