@@ -115,7 +115,7 @@
 
 # Before PostgreSQL, because it holds the logins during a switchover.
 - name: Configure the host proxy on the ops hosts
-  hosts: [identity, registry, jaeger, "{{ groups | freehold.platform.logs_group }}", grafana, autoscaler]
+  hosts: [identity, registry, jaeger, loki, grafana, autoscaler]
   strategy: freehold.platform.freehold
   force_handlers: true
   become: true
@@ -205,7 +205,7 @@
     - role: jaeger
 
 - name: Configure VictoriaLogs
-  hosts: "{{ groups | freehold.platform.logs_group }}"
+  hosts: loki
   strategy: freehold.platform.freehold
   force_handlers: true
   become: true
@@ -314,8 +314,7 @@
     - role: podman
 
 - name: Configure the host proxy on the remaining app hosts
-  hosts: [app, "!identity", "!registry", "!jaeger", "!{{ groups | freehold.platform.logs_group }}", "!grafana",
-          "!autoscaler"]
+  hosts: [app, "!identity", "!registry", "!jaeger", "!loki", "!grafana", "!autoscaler"]
   strategy: freehold.platform.freehold
   force_handlers: true
   become: true

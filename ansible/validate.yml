@@ -10,10 +10,7 @@
   any_errors_fatal: false
   vars:
     # The roles that site.yml runs on the host.
-    __validate_plays: >-
-      {{ lookup('ansible.builtin.file', playbook_dir ~ '/site.yml')
-         | regex_replace('[{]+ groups . freehold.platform.logs_group [}]+', groups | freehold.platform.logs_group)
-         | from_yaml }}
+    __validate_plays: "{{ lookup('ansible.builtin.file', playbook_dir ~ '/site.yml') | from_yaml }}"
     __validate_roles: >-
       {%- set roles = [] -%}
       {%- for play in __validate_plays | selectattr('hosts', 'defined')

@@ -6,15 +6,14 @@
   run_once: true  # noqa: run-once[task]
   vars:
     __downloads_folder: "{{ topology_state_dir }}/artifacts"
-    __downloads_logs: "{{ groups | freehold.platform.logs_group }}"
     # `file` is the download. `trace` shows that a host has it.
     __downloads_optional:
       - {name: Grafana, group: grafana, file: grafana_*, trace: grafana.service}
       - {name: Grafana's plugin for logs, group: grafana, file: victoriametrics-logs-datasource-*,
          trace: victoriametrics-logs-datasource}
       - {name: Jaeger, group: jaeger, file: jaeger-*, trace: jaeger.service}
-      - {name: VictoriaLogs, group: "{{ __downloads_logs }}", file: victoria-logs-*, trace: victorialogs.service}
-      - {name: oauth2-proxy, group: "{{ __downloads_logs }}", file: oauth2-proxy-*, trace: oauth2-proxy.service}
+      - {name: VictoriaLogs, group: loki, file: victoria-logs-*, trace: victorialogs.service}
+      - {name: oauth2-proxy, group: loki, file: oauth2-proxy-*, trace: oauth2-proxy.service}
     __downloads_missing: >-
       {%- set found = [] -%}
       {%- for one in __downloads_optional

@@ -5,14 +5,14 @@ The firewall, preflight, updates and `freehold status` derive their lists from t
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Mapping
 from enum import IntEnum
 from typing import Any, NamedTuple
 
 Ports = Mapping[str, int]
 Row = dict[str, Any]
-# The group of the hosts that store logs, and its name in older inventories.
-LOGS, OLD_LOGS = "logs", "loki"
+# The group of the hosts that store logs. New inventories also call it `logs`; in older ones, that name is the user's.
+LOGS = "loki"
 
 
 class Stop(IntEnum):
@@ -198,13 +198,6 @@ def ports_in_use(given: Mapping[str, Any]) -> dict[str, int]:
     return ports
 
 
-def logs_group(groups: Mapping[str, Collection[str]]) -> str:
-    """Return the inventory's name for the hosts that store logs. One with `loki` may use `logs` for something else."""
-    if OLD_LOGS not in groups or (LOGS in groups and set(groups[LOGS]) == set(groups[OLD_LOGS])):
-        return LOGS
-    return OLD_LOGS
-
-
 def stop_order() -> list[list[str]]:
     """Return the units that an update stops, in stages."""
     return [[unit.name for unit in UNITS if unit.stop == stop] for stop in Stop if stop != Stop.NEVER]
@@ -219,7 +212,7 @@ def _valkey_instances(port: Ports) -> list[int]:
     return [port[name] + number for name in ("valkey_sessions", "valkey_cache") for number in (0, 1)]
 
 
-def access(port: Ports, ansible_port: int, logs: str = LOGS) -> list[Row]:
+def access(port: Ports, ansible_port: int) -> list[Row]:
     """Return the default of `topology_access`, in the order of the firewall's rules."""
     proxy, etcd, valkey = port["host_proxy"], port["etcd_client"], _valkey_instances(port)
     own, sentinels = (f"{port[name] + 1}-{port[name] + 200}" for name in ("valkey_own", "valkey_sentinel"))
@@ -238,7 +231,7 @@ def access(port: Ports, ansible_port: int, logs: str = LOGS) -> list[Row]:
         _row("edge", "app", [proxy], "requests to the services"),
         _row("edge app", "identity", [proxy], "login, the public keys of access tokens, encryption"),
         _row("edge", "grafana", [proxy], "dashboards"),
-        _row("edge", logs, [proxy], "log search"),
+        _row("edge", LOGS, [proxy], "log search"),
         _row("ops", "identity", [7800, 57800], "Keycloak's cluster"),
         _row("data", "etcd", [etcd, port["etcd_peer"]], "etcd's members and Patroni"),
         _row("app ops", "etcd", [etcd], "record of the images and replicas of services"),
@@ -260,7 +253,7 @@ def access(port: Ports, ansible_port: int, logs: str = LOGS) -> list[Row]:
         _row("ops", "valkey", [port["valkey_exporter"]], "metrics of Valkey"),
         _row("ops", "prometheus", [port["prometheus"]], "metrics and queries of Prometheus"),
         _row("app", "jaeger", [port["traces"]], "traces of the services"),
-        _row("edge app data ops replica shard broker", logs, [port["victorialogs"]], "logs of all hosts"),
+        _row("edge app data ops replica shard broker", LOGS, [port["victorialogs"]], "logs of all hosts"),
         _row("ops", "alertmanager", [*alerts], "alerts and Alertmanager's cluster"),
     ]
 

@@ -33,7 +33,7 @@ all:
     alertmanager: {children: {ops: {}}}
     autoscaler: {children: {ops: {}}}
     jaeger: {children: {ops: {}}}
-    logs: {children: {ops: {}}}
-    # The old name of `logs`, for group_vars and --limit. Change both or neither.
-    loki: {children: {ops: {}}}
+    logs: &logs {children: {ops: {}}}
+    # Roles know the group `logs` by this name.
+    loki: *logs
     grafana: {children: {ops: {}}}

@@ -13,22 +13,17 @@ def with_ports(changed: Mapping[str, Any]) -> dict[str, Any]:
     return {**model.PORTS, **changed}
 
 
-def firewall_rows(ports: Mapping[str, Any], ansible_port: int, logs: str) -> list[model.Row]:
+def firewall_rows(ports: Mapping[str, Any], ansible_port: int) -> list[model.Row]:
     """Return the platform's rows of the access matrix."""
-    return model.access(model.ports_in_use(ports), ansible_port, logs)
+    return model.access(model.ports_in_use(ports), ansible_port)
 
 
-def with_logs_group(row: object, logs: str) -> object:
-    """Return a row of the access matrix with the inventory's name for `loki`, which copied rows may still have."""
-    return {**row, "to": logs} if isinstance(row, Mapping) and row.get("to") == model.OLD_LOGS else row
-
-
-def components(ports: Mapping[str, Any], logs: str) -> dict[str, Any]:
+def components(ports: Mapping[str, Any]) -> dict[str, Any]:
     """Return `topology_components`."""
     used, known = model.ports_in_use(ports), model.COMPONENTS
 
     def groups(*chosen: model.Component) -> list[str]:
-        return sorted({logs if group == model.LOGS else group for component in chosen for group in component.groups})
+        return sorted({group for component in chosen for group in component.groups})
 
     return {
         "optional_access": model.optional_access(used),
@@ -46,4 +41,4 @@ class FilterModule:
 
     def filters(self) -> dict[str, Any]:
         """Return them by name."""
-        return {one.__name__: one for one in (with_ports, firewall_rows, with_logs_group, components, model.logs_group)}
+        return {one.__name__: one for one in (with_ports, firewall_rows, components)}

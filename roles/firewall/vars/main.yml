@@ -56,7 +56,7 @@ __firewall_services: >-
 
 __firewall_known_sources: "{{ topology_tiers + ['controller', 'any'] }}"
 # An inventory can leave out the groups of optional parts.
-__firewall_known_targets: "{{ groups | list + topology_components.optional_groups + ['loki'] }}"
+__firewall_known_targets: "{{ groups | list + topology_components.optional_groups }}"
 __firewall_bad_controllers: "{{ [topology_controller_networks] | flatten | freehold.platform.not_ipv4_networks }}"
 __firewall_bad_tier_networks: >-
   {{ topology_tier_networks.values() | select('string') | select | list

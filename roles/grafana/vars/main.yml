@@ -72,8 +72,8 @@ __grafana_rules:
       both groups or neither.
   - that: not topology_loki_hosts or inventory_hostname in topology_loki_hosts
     msg: >-
-      {{ inventory_hostname }} is in the group grafana, but not in {{ topology_logs_group }}, whose logs Grafana shows.
-      Put it into both groups or neither.
+      {{ inventory_hostname }} is in the group grafana, but not in loki, whose logs Grafana shows. Put it into both
+      groups or neither.
   - that: not topology_jaeger_hosts or inventory_hostname in topology_jaeger_hosts
     msg: >-
       {{ inventory_hostname }} is in the group grafana, but not in jaeger, whose traces Grafana shows. Put it into both

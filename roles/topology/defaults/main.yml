@@ -75,7 +75,7 @@ topology_jump_hosts: >-
 
 # All ports of the platform. freehold/model/components.py has their defaults, and the lists that follow from them.
 topology_ports: "{{ {} | freehold.platform.with_ports }}"
-topology_components: "{{ topology_ports | freehold.platform.components(topology_logs_group) }}"
+topology_components: "{{ topology_ports | freehold.platform.components }}"
 
 # Port on which the host proxy of each host serves its own metrics and those of programs behind it. On edge hosts, the
 # load balancer has the first port.
@@ -101,8 +101,7 @@ topology_certificate_ports: >-
 # `controller` or `any`; `to` is an inventory group.
 topology_access: "{{ topology_platform_access }}"
 topology_platform_access: >-
-  {{ topology_ports
-     | freehold.platform.firewall_rows(topology_ssh_ports[inventory_hostname], topology_logs_group) }}
+  {{ topology_ports | freehold.platform.firewall_rows(topology_ssh_ports[inventory_hostname]) }}
 
 # More rows, each only if the variable that it names in `with` is set.
 topology_optional_access: "{{ topology_components.optional_access }}"
@@ -118,7 +117,7 @@ topology_all_access: >-
         not in ['', '0', 'false', 'no', 'off', 'none', '[]', '{}'] -%}
   {%- set _ = rows.append(row) -%}
   {%- endfor -%}
-  {{ rows | map('freehold.platform.with_logs_group', topology_logs_group) }}
+  {{ rows }}
 
 # Targets that containers can connect to, by their names for `egress`:
 # - `gateway`: the gateway of the service's own network, where the host proxy listens
@@ -146,7 +145,7 @@ topology_host_services: >-
      + ([{'name': 'grafana', 'hosts': 'grafana', 'port': 3000,
           'health': '/grafana/api/health', 'health_port': 3000, 'sticky': true,
           'routes': [{'path': '/grafana', 'timeout_ms': 30000}]}] if topology_grafana_hosts else [])
-     + ([{'name': 'logs', 'hosts': topology_logs_group, 'port': 4180, 'health': '/ping', 'health_port': 4180,
+     + ([{'name': 'logs', 'hosts': 'loki', 'port': 4180, 'health': '/ping', 'health_port': 4180,
           'routes': [{'path': '/select/vmui', 'timeout_ms': 35000},
                      {'path': '/select/logsql/', 'timeout_ms': 35000},
                      {'path': '/select/oauth2/', 'timeout_ms': 35000}]}]
@@ -157,11 +156,9 @@ topology_jaeger_hosts: >-
   {{ groups['jaeger'] | default([]) | sort
      if query('ansible.builtin.fileglob', topology_state_dir ~ '/artifacts/jaeger-*') else [] }}
 
-# The group of the hosts that store logs: `logs`, or `loki` in older inventories.
-topology_logs_group: "{{ groups | freehold.platform.logs_group }}"
 # Hosts that store the logs of all hosts: none, if no source provided VictoriaLogs.
 topology_loki_hosts: >-
-  {{ groups[topology_logs_group] | default([]) | sort
+  {{ groups['loki'] | default([]) | sort
      if query('ansible.builtin.fileglob', topology_state_dir ~ '/artifacts/victoria-logs-*') else [] }}
 
 # Hosts where operators search logs in a browser: none, if no source provided oauth2-proxy or its secrets are not set.

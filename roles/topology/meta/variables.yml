@@ -303,9 +303,6 @@ argument_specs:
       topology_traces_ratio:
         description: Share of requests that are traced, from 0 to 1. The edge chooses them. Errors are always traced.
         type: float
-      topology_logs_group:
-        description: Name of the group that stores logs, C(logs) or C(loki), for roles to read.
-        type: str
       topology_loki_hosts:
         description: Hosts that store the logs of all hosts. None, if no source provided VictoriaLogs.
         type: list

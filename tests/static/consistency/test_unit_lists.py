@@ -38,8 +38,7 @@ def installed() -> list[str]:
 
 def playbook(file: str) -> list[dict[str, Any]]:
     """Return the plays of a playbook."""
-    text = (paths.HOME / "ansible" / file).read_text(encoding="utf-8")
-    return list(yaml.safe_load(text.replace("{{ groups | freehold.platform.logs_group }}", components.LOGS)))
+    return list(yaml.safe_load((paths.HOME / "ansible" / file).read_text(encoding="utf-8")))
 
 
 def test_the_search_finds_units_of_every_form() -> None:

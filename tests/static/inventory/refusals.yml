@@ -23,9 +23,9 @@ base:
   - facts: {distribution_major_version: "12", distribution_version: "12.11"}
     says: [data1 runs Debian 12.11]
   - facts: {architecture: aarch64}
-    vars: {group_names: [grafana, identity, jaeger, logs, ops]}
+    vars: {group_names: [grafana, identity, jaeger, loki, ops]}
     change: {needs: {encryption: {}}}
-    says: ["data1 is aarch64, but the programs of these groups need x86_64 (amd64): grafana, jaeger, logs",
+    says: ["data1 is aarch64, but the programs of these groups need x86_64 (amd64): grafana, jaeger, loki",
            "data1 is aarch64, but OpenBao needs x86_64"]
   - facts: {memtotal_mb: 1000}
     says: ["memory_mb of data1 is 1792, but the host has 1000 MB"]
@@ -456,7 +456,7 @@ grafana:
   - vars: {__grafana_given: true, grafana_secret_key: ""}
     says: [grafana_secret_key, must not be empty, freehold up, vault.yml]
   - vars: {topology_loki_hosts: [ops2]}
-    says: ["ops1 is in the group grafana, but not in logs"]
+    says: ["ops1 is in the group grafana, but not in loki"]
   - vars: {topology_jaeger_hosts: [ops2]}
     says: ["ops1 is in the group grafana, but not in jaeger"]
   - vars: {grafana_memory_mb: 100}

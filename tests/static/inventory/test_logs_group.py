@@ -1,4 +1,4 @@
-"""The hosts that store logs are in the group `logs`, or in `loki` as in older inventories."""
+"""The hosts that store logs are in the group `loki`. New inventories also call it `logs`."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ import pytest
 from freehold.controller import playbooks
 from tests import ROOT
 from tests.static.inventory.conftest import Inventory
-from tests.static.inventory.test_ssh import named
 
 OPS: dict[str, object] = {"children": {"ops": {}}}
 APP: dict[str, object] = {"hosts": {"app1": {}}}
+NEW: dict[str, object] = {"logs": OPS, "loki": OPS}
 
 
 def with_groups(inventory: Inventory, groups: dict[str, object]) -> None:
@@ -24,11 +24,11 @@ def with_groups(inventory: Inventory, groups: dict[str, object]) -> None:
 @pytest.mark.parametrize(
     ("groups", "stores"),
     [
-        ({"logs": OPS}, ["ops1", "ops2"]),
+        (NEW, ["ops1", "ops2"]),
         ({"loki": OPS, "logs": APP}, ["ops1", "ops2"]),
-        ({"loki": {}, "logs": APP}, []),
+        ({"logs": APP}, []),
     ],
-    ids=["new", "old, with a group logs of its own", "old, without logs"],
+    ids=["new", "old, with a group logs of its own", "old, with only a group logs of its own"],
 )
 def test_site_installs_victorialogs_there(inventory: Inventory, groups: dict[str, object], stores: list[str]) -> None:
     with_groups(inventory, groups)
@@ -44,18 +44,10 @@ def test_site_installs_victorialogs_there(inventory: Inventory, groups: dict[str
     assert hosts("the host proxy on the remaining app hosts") == ["app1", "app2"]
 
 
-@pytest.mark.parametrize("name", ["logs", "loki"])
-def test_validate_checks_its_rules_there(inventory: Inventory, name: str) -> None:
-    with_groups(inventory, {name: OPS})
+@pytest.mark.parametrize("groups", [NEW, {"loki": OPS}], ids=["new", "old"])
+def test_validate_checks_its_rules_there(inventory: Inventory, groups: dict[str, object]) -> None:
+    with_groups(inventory, groups)
     inventory.everywhere["victorialogs_retention_days"] = 0
     status, said = inventory.judge("--limit", "app1,ops1")
     assert status != 0
     assert re.findall(r"(\w+): victorialogs_retention_days", said) == ["ops1"]
-
-
-def test_a_copied_row_of_the_firewall_can_keep_the_old_name(inventory: Inventory) -> None:
-    with_groups(inventory, {"logs": OPS})
-    own = "[{'from': ['app'], 'to': 'loki', 'ports': [8125], 'why': 'own'}]"
-    inventory.everywhere["topology_access"] = f"{{{{ topology_platform_access + {own} }}}}"
-    rows = playbooks.variables(named(inventory), "ops1", "topology_all_access")["ops1"]["topology_all_access"]
-    assert [row["why"] for row in rows if row["to"] == "logs"] == ["log search", "logs of all hosts", "own"]

@@ -31,5 +31,7 @@ all:
     alertmanager: {children: {ops: {}}}
     autoscaler: {children: {ops: {}}}
     jaeger: {children: {ops: {}}}
-    logs: {children: {ops: {}}}
+    logs: &logs {children: {ops: {}}}
+    # Roles know the group `logs` by this name.
+    loki: *logs
     grafana: {children: {ops: {}}}
