@@ -1,12 +1,6 @@
 ---
 galaxy_info:
-  role_name: registry
-  author: Freehold
+  standalone: false
   description: Container registry on loopback, and the images that it holds
-  license: Apache-2.0
-  min_ansible_version: "2.19"
-  platforms:
-    - name: Debian
-      versions: [trixie]
 dependencies:
   - role: topology

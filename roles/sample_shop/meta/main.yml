@@ -1,11 +1,5 @@
 ---
 galaxy_info:
-  role_name: sample_shop
-  author: Freehold
+  standalone: false
   description: The variables of the sample shop
-  license: Apache-2.0
-  min_ansible_version: "2.19"
-  platforms:
-    - name: Debian
-      versions: [trixie]
 dependencies: []
