@@ -1,5 +1,5 @@
 ---
-# Deploys an image: `ansible-playbook ansible/deploy.yml -e service=orders-api -e image=orders@sha256:...`
+# Deploys an image: `ansible-playbook ansible/deploy.yml -e service=hello -e image=hello@sha256:...`
 # `service` takes several names, separated by commas, if the services share the image. `-e archive=FILE` pushes an OCI
 # archive first. `-e image=REGISTRY/REPOSITORY:TAG` copies the image from there. Otherwise the platform's registries
 # must have it. `--limit` deploys to some hosts only; the next run of site.yml deploys to the others.

@@ -94,8 +94,8 @@
       - that: __preflight_foreign_archives | length == 0
         msg: >-
           {{ inventory_hostname }} is {{ __base_architecture }}, but these images are built for another architecture:
-          {{ __preflight_foreign_archives | join(', ') }}. Build them for {{ __base_architecture }}. The sample shop
-          always gets the controller's architecture: use another controller, or set `sample_shop_enabled: false`.
+          {{ __preflight_foreign_archives | join(', ') }}. Build them for {{ __base_architecture }}.
+          {{ topology_application.architecture_advice | default('') }}
       - that: address in __preflight.survey.addresses
         msg: >-
           address of {{ inventory_hostname }} is {{ address }}, but the host has

@@ -1,7 +1,7 @@
 ---
 # Changes the number of replicas or of hosts, without an interruption. Each run takes one of these:
 #
-# `-e service=orders-api -e replicas=4`: the replicas of a service, over all its hosts. The service needs a policy
+# `-e service=hello -e replicas=4`: the replicas of a service, over all its hosts. The service needs a policy
 # (`scaling` in its entry in `services`), and the number must be within its bounds. New replicas get requests when they
 # are ready. Replicas that stop finish their requests first. If an autoscaler runs, it continues from the new number: it
 # removes replicas that the load does not need after the policy's window.

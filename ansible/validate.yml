@@ -27,7 +27,7 @@
   tasks:
     - name: Check the variables that all roles share
       freehold.platform.preflight:
-        roles: [topology, sample_shop]
+        roles: [topology]
       run_once: true
 
     - name: Warn about a state folder that another inventory uses too

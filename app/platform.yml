@@ -7,6 +7,9 @@ sample_shop_receipts: false
 sample_shop_waf: "off"
 sample_shop_cache: false
 
+# An inventory includes the shop by making this its topology_application.
+sample_shop_if_enabled: "{{ sample_shop_application if sample_shop_enabled | bool else {} }}"
+
 topology_order_services:
   - name: orders-api
     number: 1
@@ -208,6 +211,10 @@ sample_shop_application:
       name: webhook-retry-5
       pattern: ^webhook-retry-5$
       definition: {message-ttl: 21600000, dead-letter-exchange: "", dead-letter-routing-key: webhook-due}
+  # For a server that cannot run the image.
+  architecture_advice: >-
+    The sample shop always gets the controller's architecture: use another controller, or set
+    `sample_shop_enabled: false`.
   # A service that gets one of these keys also gets the other keys that it must accept, if there are any.
   other_keys:
     orders_field_key: "{{ 'orders_field_keys_other' if orders_field_keys_other | default('') else '' }}"

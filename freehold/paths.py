@@ -81,8 +81,3 @@ def short(path: Path) -> Path:
     """Return a path as a user of the project types it."""
     folder = project()
     return path.relative_to(folder) if path.is_relative_to(folder) else path
-
-
-def rule_files() -> list[Path]:
-    """Return the files with the alerts of the platform and of the sample shop."""
-    return sorted([*ROLES.glob("prometheus/files/rules/*.yml"), *ROLES.glob("sample_shop/files/*.yml")])

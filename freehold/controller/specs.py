@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from itertools import chain
 from pathlib import Path
 from typing import Any
 
@@ -12,7 +13,6 @@ from freehold import paths
 
 # The first name hides the file from Ansible. It does not repeat the defaults of its role.
 FILES = ("meta/variables.yml", "meta/argument_specs.yml")
-SAMPLE = "sample_shop"
 
 
 @dataclass(frozen=True)
@@ -62,17 +62,30 @@ def kind(option: dict[str, Any]) -> str:
     return str(option.get("type", "str")) + (f" of {elements}" if elements else "")
 
 
+def _applications() -> list[str]:
+    """Return the names of the roles that describe an application instead of a component."""
+    return [entry["role"] for entry in _load(paths.ROLES / "topology/meta/main.yml")["dependencies"]]
+
+
+def rule_files() -> list[Path]:
+    """Return the files with the alerts of the platform and of its applications."""
+    folders = ("prometheus/files/rules", *(f"{name}/files" for name in _applications()))
+    return sorted(file for folder in folders for file in paths.ROLES.glob(f"{folder}/*.yml"))
+
+
 def secrets(*, with_sample: bool = True) -> dict[str, list[str]]:
     """Return the names of all secrets, each with its users.
 
-    Those are the roles' str options with `no_log: true`, and what the order service names as its own.
+    Those are the roles' str options with `no_log: true`, and what the services of an application name as their own.
     """
     found: dict[str, list[str]] = {}
-    for role in (role for role in roles() if with_sample or role.name != SAMPLE):
+    applications = _applications()
+    for role in (role for role in roles() if with_sample or role.name not in applications):
         for name, option in role.options.items():
             if option.get("no_log") and option.get("type") == "str":
                 found.setdefault(name, []).append(role.name)
-        for service in role.defaults.get("topology_order_services", []):
+        lists = (value for value in role.defaults.values() if role.name in applications and isinstance(value, list))
+        for service in chain(*lists):
             for name in (*service.get("secrets", []), *service.get("pre_deploy_secrets", [])):
                 found.setdefault(name, []).append(service["name"])
     return dict(sorted(found.items()))

@@ -13,7 +13,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from freehold import paths
-from freehold.controller import playbooks
+from freehold.controller import playbooks, specs
 from freehold.controller.hints import hint
 from freehold.controller.playbooks import InventoryError
 from freehold.controller.progress import console
@@ -217,7 +217,7 @@ def managed(machines: list[Host], load: Load) -> Iterator[Item]:
     yield Item("PostgreSQL (Aurora), one write per order", "aurora_io", load.millions * load.orders)
     yield Item("Valkey (ElastiCache), cache.t4g.small", "valkey_t4g_small", VALKEY_NODES * HOURS)
     yield Item("queue (SQS), three requests per order", "sqs_requests", load.millions * load.orders * SQS_REQUESTS)
-    rules = "".join(path.read_text() for path in paths.rule_files())
+    rules = "".join(path.read_text() for path in specs.rule_files())
     alerts = len(re.findall(r"^ *- alert:", rules, re.MULTILINE))
     yield Item("metrics (CloudWatch)", "cloudwatch_metric", METRICS)
     yield Item("alarms (CloudWatch), one per alert of Freehold", "cloudwatch_alarm", alerts)

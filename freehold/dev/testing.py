@@ -20,7 +20,7 @@ from pathlib import Path
 import yaml
 
 from freehold import paths
-from freehold.controller import playbooks, prerequisites, secrets
+from freehold.controller import playbooks, prerequisites, secrets, specs
 from freehold.controller.progress import Phase, notes
 from freehold.controller.state_folders import LAB_INVENTORY
 from freehold.dev.checks import LOGS, Check, Result, attempt, install, pytest, run_checks, summarise
@@ -105,7 +105,7 @@ def lint(current: Phase) -> Result:
         Check("ruff format", ["ruff", "format", "--check", *python, *scripts]),
         Check("yamllint", ["yamllint", "--strict", *tracked("*.yml", "*.yaml", ".yamllint", ".ansible-lint")]),
         Check("shellcheck", ["shellcheck", "--external-sources", *shell]),
-        Check("alert rules", [promtool, "check", "rules", *map(str, paths.rule_files())]),
+        Check("alert rules", [promtool, "check", "rules", *map(str, specs.rule_files())]),
         Check("alert tests", [promtool, "test", "rules", *tracked("tests/static/alerts/*.yml")]),
         *(pytest(f"pytest {name}", folders) for name, folders in LAB_FREE.items()),
     ]

@@ -10,7 +10,7 @@ from typing import Any
 
 import yaml
 
-from freehold import paths
+from freehold.controller import specs
 from tests import ROOT
 
 BUILT = ROOT / "dashboards" / "build"
@@ -126,6 +126,6 @@ def figures(expr: str, known: set[str]) -> set[str]:
 
 def rules() -> Iterator[dict[str, Any]]:
     """Yield every rule of every file, those that record and those that alert."""
-    for file in paths.rule_files():
+    for file in specs.rule_files():
         for group in yaml.safe_load(file.read_text(encoding="utf-8"))["groups"]:
             yield from group["rules"]

@@ -231,6 +231,7 @@ def _read_role(loader: DataLoader, name: str, collections: tuple[str, ...]) -> _
     options, defaults = next(iter(entry_points.values()), {}).get("options", {}), read("defaults/main.yml")
     if name == "topology":  # Ansible refuses null only for an option that has a default
         options = options | {key: options[key] | {"default": defaults[key]} for key in options.keys() & defaults}
+        options = _merged([options, *(application.options for application in needed)])
     return _Role(
         name=name,
         defaults=_merged([*(role.defaults for role in needed), defaults]),

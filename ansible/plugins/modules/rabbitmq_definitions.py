@@ -113,9 +113,9 @@ EXAMPLES = r"""
     user: admin
     password: "{{ rabbitmq_admin_password }}"
     ca_file: "{{ topology_ca_file }}"
-    vhosts: [orders]
-    users: [{name: orders, password: "{{ orders_rabbitmq_password }}", tags: [], permissions: []}]
-    queues: [{vhost: orders, name: intake-1, host: data1}]
+    vhosts: [hello]
+    users: [{name: hello, password: "{{ hello_rabbitmq_password }}", tags: [], permissions: []}]
+    queues: [{vhost: hello, name: jobs, host: data1}]
   run_once: true
 """
 

@@ -135,7 +135,9 @@ def variables(
     has_vip = wishes.vip != DNS
     found: dict[str, Any] = {"ansible_host": "{{ address }}", "ansible_user": wishes.user}
     found["topology_vip"] = wishes.vip if has_vip else ""
-    if not wishes.sample_shop:
+    if wishes.sample_shop:
+        found["topology_application"] = "{{ sample_shop_if_enabled }}"
+    else:
         found["sample_shop_enabled"] = False
     found["keycloak_sign_up"] = wishes.sample_shop
     if wishes.claim:

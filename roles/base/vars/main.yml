@@ -37,11 +37,8 @@ __base_rules:
   # The firewall and the host proxies are also written before that role checks the entries.
   - that: __base_service_texts | length == 0
     msg: "services: {{ __base_service_texts | join('. ') }}."
-  - that: sample_shop_enabled | bool
-      or not services | selectattr('name', 'in', sample_shop_application.services | map(attribute='name'))
-    msg: >-
-      sample_shop_enabled is false, but `services` has the sample shop, which cannot run without its database and
-      queues. Remove its entries from `services`.
+  - that: not __application_problem
+    msg: "{{ __application_problem }}"
   - that: needs_secret | default('') | string | length > 0 or not topology_needs | freehold.platform.has_passwords
     msg: >-
       needs_secret is empty, and the passwords for `needs` of services are derived from it. In the lab `freehold up`

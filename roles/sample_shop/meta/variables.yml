@@ -1,9 +1,12 @@
 ---
-# Only the preflight and `freehold docs` read this file, as with the role topology. The defaults are in app/platform.yml.
+# Only the preflight and `freehold docs` read this file, as with topology. app/platform.yml has the defaults.
 argument_specs:
   shared:
     short_description: The variables of the sample shop, from app/platform.yml
     options:
+      sample_shop_if_enabled:
+        description: The value of C(topology_application) that includes the sample shop.
+        type: dict
       sample_shop_enabled:
         description: >-
           Whether the platform has the sample shop, with its database, queues, bucket, users, alerts and dashboards.

@@ -228,8 +228,8 @@ topology_rotation: {}
 # ansible/deploy.yml records later images in etcd.
 topology_service_images: {}
 
-# What the application that comes with Freehold adds to the lists of the roles (app/platform.yml).
-topology_application: "{{ sample_shop_application if sample_shop_enabled | bool else {} }}"
+# What an application adds to the lists of the roles, as in app/platform.yml. meta/main.yml chooses the default.
+topology_application: "{{ __application_default }}"
 # The services that the platform runs (docs/reference/services.md).
 services: "{{ topology_application.services | default([]) }}"
 # Further entries, by project. `freehold deploy` writes them from Compose files.

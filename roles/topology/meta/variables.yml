@@ -382,7 +382,7 @@ argument_specs:
           just built.
         type: dict
       topology_application:
-        description: What the application that comes with Freehold adds to the lists of the roles, for roles to read.
+        description: What an application adds to the lists of the roles. The default is the sample shop.
         type: dict
       topology_compose_services:
         description: >-

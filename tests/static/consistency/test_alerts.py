@@ -9,9 +9,10 @@ import pytest
 import yaml
 
 from freehold import paths
+from freehold.controller import specs
 from tests import ROOT
 
-RULES = paths.rule_files()
+RULES = specs.rule_files()
 RUNBOOKS = ROOT / "docs/runbooks"
 SEVERITIES = {"critical", "warning"}
 SECTIONS = ("## What it means", "## Look here", "## Do this")

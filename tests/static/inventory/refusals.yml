@@ -16,6 +16,8 @@ base:
            "`needs.bucket.public` of orders-api has no effect with `from`"]
   - vars: {topology_operators: [{name: ada, role: admin, email: ada@example.com}]}
     says: ["topology_operators: `role` of ada must be one of read, operate, administer (it is admin)"]
+  - vars: {sample_shop_enabled: false, services: [{name: orders-api, image: "registry.example.com/orders:1"}]}
+    says: ["sample_shop_enabled is false, but `services` has the sample shop", Remove its entries]
   - vars: {memory_mb: 128}
     says: [memory_mb of data1 must be at least 256 (it is 128)]
   - facts: {distribution: Ubuntu, distribution_version: "24.04"}

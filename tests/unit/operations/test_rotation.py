@@ -29,7 +29,7 @@ def test_each_secret_is_replaced_or_has_a_reason_to_stay() -> None:
 
 
 def test_the_command_and_the_roles_keep_further_keys_in_the_same_secrets() -> None:
-    others = specs.read(paths.ROLES / specs.SAMPLE).defaults["sample_shop_application"]["other_keys"]
+    others = specs.read(paths.ROLES / "sample_shop").defaults["sample_shop_application"]["other_keys"]
     assert {key: template.split("'")[1] for key, template in others.items()} == shop.OTHERS
 
 

@@ -8,6 +8,9 @@ ansible_ssh_common_args: >-
   -o StrictHostKeyChecking=accept-new
 topology_state_dir: "{{ inventory_dir }}/../../.state/{{ inventory_dir | basename }}"
 
+# The sample shop (app/platform.yml). `sample_shop_enabled: false` leaves it out.
+topology_application: "{{ sample_shop_if_enabled }}"
+
 # The region, an AWS zone for each zone of this inventory, and the ID of an image with Debian 13. Each region has
 # another ID.
 fleet_aws_region: eu-central-1 # set it in app.aws_ec2.yml too

@@ -2,6 +2,9 @@
 ansible_host: "{{ address }}"
 ansible_user: admin
 
+# The sample shop (app/platform.yml). `sample_shop_enabled: false` leaves it out.
+topology_application: "{{ sample_shop_if_enabled }}"
+
 # Virtual IP (VIP), a free address of the servers' network. It moves to an edge host that works.
 topology_vip: 198.51.100.30
 # Only the servers of hosts.yml reach internal ports.

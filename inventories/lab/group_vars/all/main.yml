@@ -4,6 +4,9 @@ fleet_provider: lab
 ansible_host: "{{ address }}"
 ansible_user: admin
 
+# The sample shop (app/platform.yml). `sample_shop_enabled: false` leaves it out.
+topology_application: "{{ sample_shop_if_enabled }}"
+
 topology_vip: "{{ lab_prefix }}.30"
 # The first network of each tier is for hosts that scaling adds.
 topology_tier_networks:

@@ -10,6 +10,9 @@ ansible_ssh_private_key_file: "{{ vagrant_machine }}/private_key"
 ansible_ssh_common_args: >-
   -F none -o UserKnownHostsFile='"{{ vagrant_machine }}/known_hosts"' -o StrictHostKeyChecking=accept-new
 
+# The sample shop (app/platform.yml). `sample_shop_enabled: false` leaves it out.
+topology_application: "{{ sample_shop_if_enabled }}"
+
 topology_vip: 192.168.56.30
 topology_tier_networks:
   edge: [192.168.56.16/28]
