@@ -1,4 +1,4 @@
-"""Whether a route takes requests from another one, in the order of ansible/plugins/filter/edge_routes.py."""
+"""Whether a route takes requests from another one, in the order of freehold/model/edge.py."""
 
 from __future__ import annotations
 

@@ -15,7 +15,8 @@ from freehold.model.service import Service
 
 SCHEMA = paths.HOME / "docs/reference/services.schema.json"
 # The comment before a table names `service`, or the key of a service whose own keys it shows.
-PAGES = ("reference/services.md", "how-to/tasks.md", "how-to/commands-and-schedules.md")
+HOW_TOS = ("tasks", "commands-and-schedules", "limits", "tcp", "waf")
+PAGES = ("reference/services.md", *(f"how-to/{name}.md" for name in HOW_TOS))
 LINK = re.compile(r"\[([^\]]*)\]\([^)]*\)")
 # Any value in an inventory can be a template.
 TEMPLATE = {"type": "string", "pattern": r"\{[{%]"}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Callable, Mapping
 from typing import Any
@@ -20,6 +21,8 @@ class Form(msgspec.Struct, frozen=True, eq=False):
     is_shown: bool = True
     # Whether a wrong text stays in the section instead of the default, so that later messages can name it.
     is_kept: bool = False
+    # Whether the key must be given. Its default then only stands in for a wrong value, so that all checks still run.
+    is_required: bool = False
     # What stands between "must" and `right`.
     verb: str = "be"
 
@@ -30,6 +33,10 @@ class Form(msgspec.Struct, frozen=True, eq=False):
     def or_empty(self, empty: object = "") -> Form:
         """Return a form that also accepts an empty value or false, and reads it as `empty`."""
         return self.but(read=lambda value: self.read(value) if value else empty)
+
+    def in_any_case(self) -> Form:
+        """Return a form that reads a value in lower case and without spaces around it."""
+        return self.but(read=lambda value: self.read(str(value).strip().lower()))
 
 
 def text(pattern: str, right: str) -> Form:
@@ -66,6 +73,27 @@ def choice(*words: str) -> Form:
     """Return the form of one of these words."""
     right = f"{', '.join(words[:-1])} or {words[-1]}"
     return Form(text("|".join(map(re.escape, words)), right).read, right, {"enum": list(words)})
+
+
+def one_of(*words: str) -> Form:
+    """Return the form of one of these words, in any case."""
+    return choice(*words).in_any_case().but(right=f"one of {', '.join(words)}")
+
+
+def as_list(value: object) -> list[Any]:
+    """Return a list as it is, and any other value as a list of one."""
+    return value if isinstance(value, list) else [value]
+
+
+def some(item: Form, right: str, *, low: int = 0, high: float = math.inf) -> Form:
+    """Return the form of a list with `low` to `high` items. A single item needs no list."""
+
+    def read(values: object) -> tuple[Any, ...]:
+        if not low <= len(as_list(values)) <= high:
+            raise ValueError(values)
+        return tuple(map(item.read, as_list(values)))
+
+    return Form(read, right)
 
 
 def list_of(item: Form, right: str) -> Form:
@@ -120,6 +148,7 @@ def visible(value: object) -> str:
 NAME_PATTERN = "[a-z][a-z0-9-]{0,39}"
 NAME = text(NAME_PATTERN, "at most 40 lowercase letters, digits and hyphens, starting with a letter")
 TEXT = text("(?s).*", "a text")
+STRIPPED = Form(lambda value: str(value).strip(), "")
 SWITCH = Form(_switch, "true or false")
 DECIMAL = Form(_decimal, "a number")
 WHOLE = Form(_whole, "a whole number")

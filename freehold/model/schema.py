@@ -16,7 +16,7 @@ from freehold.model.section import Key, Reader, Section, keys
 def json_schema(section: type[Section]) -> dict[str, Any]:
     """Return the schema of a section. It has no patterns, because those of the forms are in Python's dialect."""
     known, described = keys(section), _descriptions(section)
-    required = [name for name, key in known.items() if key.default is msgspec.NODEFAULT]
+    required = [name for name, key in known.items() if key.is_required]
     return {
         "description": _one_line(inspect.getdoc(section) or "").partition("\n")[0],
         "type": "object",
@@ -36,7 +36,7 @@ def _property(key: Key, description: str | None) -> dict[str, Any]:
         schema = {"type": "array", "items": schema}
     if description:
         schema["description"] = description
-    if key.default is not msgspec.NODEFAULT and key.default is not None and not isinstance(key.default, Section):
+    if not key.is_required and key.default is not None and not isinstance(key.default, Section):
         schema["default"] = msgspec.json.decode(msgspec.json.encode(key.default))
     return schema
 

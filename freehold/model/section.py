@@ -38,19 +38,21 @@ class Place(msgspec.Struct, frozen=True):
     problems: list[Problem] = []
     # The start of `key` that messages leave out, because `owner` says it.
     implied: str = ""
+    # What stands between the key and `owner`.
+    joint: str = "of"
 
     def __str__(self) -> str:
         """Return the place as messages name it."""
         shown = self.key.removeprefix(self.implied).lstrip(".")
-        return f"`{shown}` of {self.owner}" if shown else self.owner
+        return f"`{shown}` {self.joint} {self.owner}" if shown else self.owner
 
     def at(self, key: str) -> Place:
         """Return the place of a key below this one."""
         return msgspec.structs.replace(self, key=f"{self.key}.{key}".lstrip("."))
 
-    def called(self, owner: str) -> Place:
+    def called(self, owner: str, joint: str = "of") -> Place:
         """Return the same place under a name of its own, such as "the schedule report of shop"."""
-        return msgspec.structs.replace(self, owner=owner, implied=self.key)
+        return msgspec.structs.replace(self, owner=owner, implied=self.key, joint=joint)
 
     def report(self, message: str, cause: Cause = "wrong value") -> None:
         """Add a problem."""
@@ -110,7 +112,12 @@ class Key(NamedTuple):
     kind: Any
     form: Form | Reader | None
     is_list: bool
-    default: object  # msgspec.NODEFAULT if the key is required
+    default: object  # msgspec.NODEFAULT if a section cannot exist without the key
+
+    @property
+    def is_required(self) -> bool:
+        """Whether an inventory must have the key."""
+        return self.default is msgspec.NODEFAULT or (isinstance(self.form, Form) and self.form.is_required)
 
 
 S = TypeVar("S", bound=Section)
@@ -137,7 +144,7 @@ def parse(section: type[S], given: object, place: Place) -> S | None:
     """Return the section that a mapping describes, and add each mistake to the problems of `place`.
 
     A key that is wrong or null gets its default, and a wrong item is left out of its list, so that one run finds all
-    mistakes. The result is None if `given` is no mapping, or has no valid value for a required key.
+    mistakes. The result is None if `given` is no mapping, or has no valid value for a key without a default.
     """
     if not isinstance(given, Mapping):
         place.refuse(f"a mapping such as {section.example}", given, "wrong type")
@@ -148,11 +155,12 @@ def parse(section: type[S], given: object, place: Place) -> S | None:
             place.report(f"{place} can have {', '.join(known)} (it has {visible(name)})", "unknown key")
         elif value is not None and (read := _read_key(known[name], value, place.at(name))) is not None:
             values[str(name)] = read
-    missing = [name for name, key in known.items() if key.default is msgspec.NODEFAULT and name not in values]
-    for name in missing:
-        if given.get(name) is None:
+    for name in (name for name, key in known.items() if key.is_required and given.get(name) is None):
+        if isinstance(form := known[name].form, Form) and form.is_required:
+            place.at(name).refuse(form.right, "missing", "missing key")
+        else:
             place.at(name).report(f"{place.at(name)} is missing: add it", "missing key")
-    if missing:
+    if any(key.default is msgspec.NODEFAULT and name not in values for name, key in known.items()):
         return None
     result = section(given=tuple(values), **{known[name].attribute: value for name, value in values.items()})
     result = result.complete()

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Annotated, Self
 
 from msgspec.structs import replace
@@ -11,21 +11,28 @@ from msgspec.structs import replace
 from freehold.model import forms, tasks
 from freehold.model.credentials import placeholder_problems
 from freehold.model.forms import Form, visible
+from freehold.model.limits import Limit, read_limits
 from freehold.model.need import Need
 from freehold.model.needs import needs_schema, read_needs, with_egress
 from freehold.model.needs.rabbitmq import Rabbitmq
+from freehold.model.publish import Publish
 from freehold.model.routes import Route
 from freehold.model.scaling import Scaling
 from freehold.model.schedules import MAX_SCHEDULES, Schedule
+from freehold.model.schema import json_schema
 from freehold.model.section import Place, Problem, Reader, Section, plain
 from freehold.model.tasks import Task
 from freehold.model.volumes import GROUP, VOLUMES, WRITABLE, taken_twice
+from freehold.model.waf import Waf, read_waf
 
 MIN_HANG_SECONDS = 20
 # Podman reads NAME=value from each line of a file, and skips comments.
 SETTING = r"[^\s\0=#][^\s\0=]*"
 # Printable ASCII without what ends a word in HAProxy's configuration: space, quotes, backslash and #.
 _PROXY_WORD = r"[!$%&(-\[\]-~]*"
+_PUBLISH = Reader(Publish.read, lambda: json_schema(Publish))
+_WAF = Reader(read_waf, lambda: json_schema(Waf) | {"type": ["object", "string", "boolean"]})
+_LIMITS = Reader(read_limits, lambda: {"type": ["object", "array"], "items": json_schema(Limit)})
 _HOST_NAMES = forms.list_of(forms.text(r"(?!localhost$)[A-Za-z0-9][A-Za-z0-9_.-]{0,62}", ""), "")
 
 
@@ -108,12 +115,11 @@ class Service(Section, frozen=True):
     and `metrics`. Changing it interrupts a web service until `freehold converge` has replaced a replica."""
     routes: tuple[Route, ...] = ()
     """[The requests that the edge sends to the service](edge.md#routes)."""
-    # The edge's filters read these three.
-    publish: object = None
+    publish: Annotated[Publish, _PUBLISH] | None = None
     """For `kind: tcp`, [its port at the edge](../how-to/tcp.md#publish-a-service)."""
-    waf: object = None
+    waf: Annotated[Waf, _WAF] | None = None
     """[A web application firewall](../how-to/waf.md) for its routes."""
-    limits: object = None
+    limits: Annotated[Sequence[Limit], _LIMITS] = ()
     """[Limits for each client or token](../how-to/limits.md)."""
 
     # How it is watched and stopped
@@ -254,6 +260,23 @@ def _volume_problems(service: Service, place: Place) -> Iterator[str]:
         yield f"{place} has {folder}, which is already a volume, `writable` or /tmp: remove one"
 
 
+def _route_option_problems(service: Service, place: Place) -> Iterator[str]:
+    if place.key == "limits" and service.limits and not service.routes:
+        yield f"{place} have no effect without `routes`: remove them"
+    if place.key == "waf" and service.waf and service.waf.mode != "off" and not service.routes:
+        yield f"{place} has no effect without `routes`: remove it"
+
+
+def _publish_problems(service: Service, place: Place) -> Iterator[str]:
+    if service.kind == "tcp":
+        if not service.publish:
+            yield f"{place} must be a mapping such as {Publish.example} (it is None)"
+        for key in (key for key in ("routes", "health", "metrics") if getattr(service, key)):
+            yield f"`{key}` of {place.owner} needs HTTP: remove it, or `kind: tcp`"
+    elif service.publish:
+        yield f"{place} needs `kind: tcp`"
+
+
 _CHECKS = {
     **dict.fromkeys(("command", "entrypoint", "pre_deploy"), _command_problems),
     "settings": _setting_problems,
@@ -263,4 +286,6 @@ _CHECKS = {
     "task": _task_problems,
     "schedules": _schedule_problems,
     "volumes": _volume_problems,
+    **dict.fromkeys(("limits", "waf"), _route_option_problems),
+    "publish": _publish_problems,
 }

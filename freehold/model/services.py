@@ -19,6 +19,8 @@ PORTS = range(1, 65536)
 MAX_REPLICAS = 9
 # The keys from which roles create databases, queues and buckets. `topology_needs` has their problems.
 OF_RESOURCES = ("needs", "task", "volumes")
+# The keys that only the roles of the edge read, with `read_only`. These roles report their problems.
+OF_EDGE = ("publish", "waf", "limits")
 # The keys that only the role service or the edge's cache writes into files.
 _WRITTEN_LATE = ("image", "schedules", "hang_seconds", "writable", "aliases", "placeholders", "routes.cache")
 
@@ -38,7 +40,8 @@ def read_service(entry: object, problems: list[Problem]) -> Service | None:
         return parse(Service, entry, Place("each entry", problems=problems))
     place = Place(forms.visible(entry.get("name")), problems=problems)
     # An empty value of these keys means the same as none.
-    given = {key: value for key, value in entry.items() if value or key not in ("needs", "scaling", "task")}
+    optional = ("needs", "scaling", "task", *(() if entry.get("kind") == "tcp" else ("publish",)))
+    given = {key: value for key, value in entry.items() if value or key not in optional}
     # A task's queue implies this need, so released versions accept any empty value for it.
     task, needs = given.get("task"), given.get("needs")
     if isinstance(task, Mapping) and task.get("queue") and isinstance(needs, Mapping) and "rabbitmq" in needs:
@@ -51,6 +54,18 @@ def read_service(entry: object, problems: list[Problem]) -> Service | None:
     return parse(Service, given, place)
 
 
+def read_only(entries: Iterable[Mapping[str, Any]], key: str, *context: str) -> list[tuple[Service, list[str]]]:
+    """Return each entry as a service with only these keys, and the messages about `key`.
+
+    Ansible evaluates a value when it is read, and `settings` can take long.
+    """
+    found = []
+    for entry in entries:
+        services, problems = read_services([{name: entry[name] for name in ("name", key, *context) if name in entry}])
+        found += [(service, [one.message for one in problems if one.is_about(key)]) for service in services]
+    return found
+
+
 def problems_about(entry: object, *keys: str) -> list[str]:
     """Return the messages about the values of some keys of an entry."""
     return [one.message for one in read_services([entry])[1] if one.is_about(*keys) and one.cause != "unknown key"]
@@ -59,13 +74,14 @@ def problems_about(entry: object, *keys: str) -> list[str]:
 def text_problems(entry: object) -> list[str]:
     """Return the messages about the values that the firewall, the proxies and the units get as they are written."""
     problems = (one for one in read_services([entry])[1] if one.cause != "unknown key")
-    return [one.message for one in problems if not one.is_about(*OF_RESOURCES, *_WRITTEN_LATE)]
+    return [one.message for one in problems if not one.is_about(*OF_RESOURCES, *OF_EDGE, *_WRITTEN_LATE)]
 
 
 def refusals(entries: Iterable[object], groups: Groups, endpoints: Collection[str]) -> list[str]:
-    """Return the reasons why these entries cannot run, other than those about OF_RESOURCES and unknown keys."""
+    """Return the reasons why these entries cannot run, except unknown keys, OF_RESOURCES and OF_EDGE."""
     services, problems = read_services(entries)
-    single = [one.message for one in problems if one.cause != "unknown key" and not one.is_about(*OF_RESOURCES)]
+    own = (one for one in problems if not one.is_about(*OF_RESOURCES, *OF_EDGE))
+    single = [one.message for one in own if one.cause != "unknown key"]
     single += volume_problems(services, groups)
     return [f"{'. '.join(single)}."] * bool(single) + list(_broken_rules(services, groups, endpoints))
 
@@ -86,7 +102,7 @@ def as_consumer(service: Service, gateway: str = "") -> Consumer:
 
 
 def for_roles(service: Service) -> dict[str, Any]:
-    """Return an item of `topology_services`. Roles treat a task or a TCP service as a web service or a worker."""
+    """Return an item of `topology_services` without OF_EDGE. To roles, each kind is a web service or a worker."""
     task = service.running_task
     entry = plain(service) | {
         "kind": "web" if service.gets_requests else "worker",
@@ -99,7 +115,7 @@ def for_roles(service: Service) -> dict[str, Any]:
         "schedules": [plain(one, only_given=True) for one in service.schedules],
         "task": plain(task) | {"waits": list(map(list, task.waits))} if task else {},
     }
-    for key in {"hang_seconds", "publish", "waf", "limits"}.difference(service.given):
+    for key in (*OF_EDGE, *{"hang_seconds"}.difference(service.given)):
         del entry[key]
     return entry | ({"is_tcp": True} if service.kind == "tcp" else {})
 

@@ -21,7 +21,7 @@ RUNNER: dict[str, Any] = {"port": 9107, "health": "/ready", "metrics": "/metrics
 WITHOUT_EFFECT = (*RUNNER, "replicas", "drain_seconds", "hang_seconds")
 RUNNER_MB = 32
 
-_Stripped = Annotated[str, forms.Form(lambda value: str(value).strip(), "")]
+_Stripped = Annotated[str, forms.STRIPPED]
 
 
 class Task(Section, frozen=True):

@@ -30,8 +30,8 @@ def complete_services(entries: Iterable[object], other_keys: Mapping[str, str]) 
     for entry in (one for one in entries if isinstance(one, Mapping)):
         has_settings = isinstance(entry.get("settings"), Mapping)
         if service := model.read_service(settings_as_written(entry) if has_settings else entry, []):
-            unknown = {key: entry[key] for key in entry if key not in keys(Service)}
-            completed.append(with_other_keys(unknown | model.for_roles(service), other_keys))
+            written = {key: entry[key] for key in entry if key not in keys(Service) or key in model.OF_EDGE}
+            completed.append(with_other_keys(written | model.for_roles(service), other_keys))
     return completed
 
 
@@ -50,7 +50,8 @@ def service_refusals(entries: Iterable[object], groups: model.Groups, endpoints:
 def shape_problems(entries: object) -> list[str]:
     """Return a message for each key that is unknown, missing or of the wrong type. The role's spec checks the list."""
     problems = model.read_services(entries)[1] if isinstance(entries, list) else []
-    messages = (one.message for one in problems if one.cause != "wrong value" and not one.is_about(*model.OF_RESOURCES))
+    own = (one for one in problems if not one.is_about(*model.OF_RESOURCES, *model.OF_EDGE))
+    messages = (one.message for one in own if one.cause != "wrong value")
     return [one if one.startswith("services.") else f"services: {one}." for one in messages]
 
 

@@ -87,7 +87,7 @@ __haproxy_login_limits: >-
                  'statuses': [400, 401]}])
      | map('combine') if haproxy_failed_logins_per_source | int > 0 else [] }}
 __haproxy_all_limits: >-
-  {{ (topology_services + [{'name': 'identity', 'routes': true, 'limits': __haproxy_login_limits}])
+  {{ (topology_services + [{'name': 'identity', 'routes': [{}], 'limits': __haproxy_login_limits}])
      | freehold.platform.edge_limits }}
 __haproxy_limits: "{{ __haproxy_all_limits.limits }}"
 # Counts open connections. Counters 0 to 3 are for requests and bans, and those in between for the limits of services.
@@ -217,6 +217,8 @@ __haproxy_used_ports: >-
 __haproxy_bad_names: >-
   {{ haproxy_acme_names | reject('match', ('([*][.])?' if __haproxy_dns_provider else '') ~ __haproxy_dns_name) }}
 __haproxy_bad_networks: "{{ haproxy_never_banned | freehold.platform.not_ipv4_networks }}"
+__haproxy_route_refusals: >-
+  {{ __haproxy_services | freehold.platform.edge_refusals(groups, haproxy_connect_timeout_ms) }}
 __haproxy_rules:
   - that: __haproxy_all_limits.problems | length == 0
     msg: "services: {{ __haproxy_all_limits.problems | join('. ') }}."
@@ -288,42 +290,10 @@ __haproxy_rules:
     msg: >-
       haproxy_traced_networks must be a list of networks such as 192.0.2.0/24 (not {{ haproxy_traced_networks |
       reject('match', '[0-9A-Fa-f.:]+(/[0-9]{1,3})?$') | join(', ') }}).
-  - that: __haproxy_services | map(attribute='hosts') | reject('in', groups) | length == 0
-    msg: >-
-      services: `hosts` of {{ __haproxy_services | rejectattr('hosts', 'in', groups) | map(attribute='name') |
-      join(', ') }} must be a group of the inventory: {{ groups.keys() | sort | join(', ') }}.
-  - that: __haproxy_routes | rejectattr('path', 'match', '/[A-Za-z0-9._~!$&()*+,;=:@%/-]*$') | length == 0
-    msg: >-
-      services: `path` of a route must be the path of a URL, such as /v1/ (not {{ __haproxy_routes | rejectattr('path',
-      'match', '/[A-Za-z0-9._~!$&()*+,;=:@%/-]*$') | map(attribute='path') | join(', ') }}).
-  - that: __haproxy_routes | rejectattr('end', 'match', '[A-Za-z0-9._~!$&()*+,;=:@%/-]*$') | length == 0
-    msg: >-
-      services: `end` of a route must be the end of a path, such as /events (not {{ __haproxy_routes | rejectattr('end',
-      'match', '[A-Za-z0-9._~!$&()*+,;=:@%/-]*$') | map(attribute='end') | join(', ') }}). Leave it out for any.
-  - that: __haproxy_routes | rejectattr('host', 'match', '[a-z0-9.-]*$') | length == 0
-    msg: >-
-      services: `host` of a route must be a host name such as shop.example.com (not {{ __haproxy_routes |
-      rejectattr('host', 'match', '[a-z0-9.-]*$') | map(attribute='host') | join(', ') }}). Leave it out for any.
-  - that: __haproxy_routes | rejectattr('method', 'match', '[A-Z]*$') | length == 0
-    msg: >-
-      services: `method` of a route must be an HTTP method such as POST (not {{ __haproxy_routes |
-      rejectattr('method', 'match', '[A-Z]*$') | map(attribute='method') | join(', ') }}). Leave it out for any.
-  - that: __haproxy_route_keys | unique | length == __haproxy_route_keys | length
-    msg: >-
-      services: two routes have the same host, path, end and method, so HAProxy cannot choose between them. These are
-      all routes: {{ __haproxy_route_keys | sort | join(' | ') }}.
-  - that: >-
-      __haproxy_backends | rejectattr('timeout_ms', 'eq', 0)
-      | selectattr('timeout_ms', 'lt', haproxy_connect_timeout_ms) | length == 0
-    msg: >-
-      services: `timeout_ms` of a route must be at least haproxy_connect_timeout_ms, {{ haproxy_connect_timeout_ms }},
-      or 0 for a stream. Check the routes of {{ __haproxy_backends | rejectattr('timeout_ms', 'eq', 0) |
-      selectattr('timeout_ms', 'lt', haproxy_connect_timeout_ms) | map(attribute='service') | unique | join(', ') }}.
+  - that: __haproxy_route_refusals | length == 0
+    msg: "{{ __haproxy_route_refusals | join('\n') }}"
   - that: haproxy_check_interval_ms >= 100
     msg: >-
       haproxy_check_interval_ms must be at least 100 (it is {{ haproxy_check_interval_ms }}). More frequent checks cost
       more than they help. 1000 is usual.
 __haproxy_dns_name: '([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)+[a-z]([a-z0-9-]*[a-z0-9])?$'
-__haproxy_route_keys: >-
-  {{ __haproxy_routes | map(attribute='host') | zip(__haproxy_routes | map(attribute='path'),
-     __haproxy_routes | map(attribute='end'), __haproxy_routes | map(attribute='method')) | map('join', ' ') }}

@@ -15,14 +15,7 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.freehold.platform.plugins.filter import (
-    edge_limits,
-    edge_tcp,
-    needs,
-    services,
-    waf_operations,
-    waf_options,
-)
+from ansible_collections.freehold.platform.plugins.filter import edge, needs, services, waf_operations
 
 from freehold.controller import secrets
 from freehold.model import images
@@ -48,13 +41,7 @@ WRONG = {
     "pre_deploy": ["migrate", ";", "true"],
 }
 # The model does not describe what these keys contain.
-RAW = {
-    "limits": edge_limits.DEFAULTS,
-    "publish": edge_tcp.DEFAULTS | edge_tcp.FOR_SERVICES,
-    "waf": waf_options.KEYS,
-    "settings": ["LEVEL"],
-    "aliases": ["postgres"],
-}
+RAW = {"settings": ["LEVEL"], "aliases": ["postgres"]}
 # The roles that write files from entries, by a host that has them.
 FILES: dict[str, dict[str, object]] = {
     "app1": {
@@ -95,13 +82,12 @@ def problems(given: dict[str, Any]) -> list[str]:
     """Return what the filters of the roles' rules say about an entry."""
     entry = {"image": IMAGE, **given}
     full = services.complete_services([entry], {})[0]
-    wafs = [waf_operations.with_shapes(one, str(ROOT)) for one in waf_options.wafs([full])]
+    wafs = [waf_operations.with_shapes(one, str(ROOT)) for one in edge.wafs([full])]
     return [
         *(problem.message for problem in read_services([entry])[1]),
         *([] if images.is_usable(full["image"]) else ["`image`"]),
         *needs.all_needs([entry], "https://example.com", EXTERNAL)["problems"],
-        *edge_limits.edge_limits([full])["problems"],
-        *edge_tcp.edge_tcp([entry], {}, [], {})["problems"],
+        *edge.edge_tcp([entry], {}, [], {})["problems"],
         *(text for one in wafs for text in one["problems"]),
     ]
 

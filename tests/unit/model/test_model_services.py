@@ -27,7 +27,7 @@ GROUPS = {"app": ["a", "b"], "volumes": ["a"]}
         ({}, {"kind": "worker", "hosts": "app", "deploy_on_change": True, "task": {}, "scaling": {}}),
         ({"routes": [{}]}, {"kind": "web", "routes": [{"path": "/"}]}),
         ({"routes": [{}], "kind": "worker"}, {"kind": "worker"}),
-        ({"kind": "tcp"}, {"kind": "web", "is_tcp": True}),
+        ({"kind": "tcp", "publish": {"port": 81, "allow": "192.0.2.1"}}, {"kind": "web", "is_tcp": True}),
         ({"volumes": ["data:/data"]}, {"hosts": "volumes"}),
         ({"image": f"shop@sha256:{'0' * 64}"}, {"deploy_on_change": False}),
         ({"egress": ["names"], "needs": {"postgres": None}}, {"egress": ["names", "postgres"]}),

@@ -11,9 +11,9 @@ from typing import Any
 
 import pytest
 import yaml
+from ansible_collections.freehold.platform.plugins.filter.edge import wafs
 from ansible_collections.freehold.platform.plugins.filter.schema_patterns import UnprovenError, narrowed, whole_numbers
 from ansible_collections.freehold.platform.plugins.filter.waf_operations import shapes, with_shapes
-from ansible_collections.freehold.platform.plugins.filter.waf_options import wafs
 
 from freehold import paths
 from tests.support.attacks import ATTACKS, BROWSER

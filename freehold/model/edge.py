@@ -1,0 +1,172 @@
+"""The edge's routes and backends, for the services and for the pages of the platform (docs/reference/edge.md)."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Annotated, Any
+from urllib.parse import unquote_to_bytes, urlsplit
+
+from freehold.model import forms
+from freehold.model.routes import Route
+from freehold.model.section import Section
+
+# What some servers read as a slash, or as parameters of a segment. The quantifier never backtracks.
+_SEPARATOR = r"(?:[/\\]|%2f|%5c|;[^/]*+)"
+_HOST_NAME = r"[a-z0-9-]{1,63}(?:\.[a-z0-9-]{1,63})*"
+_ADDRESS = re.compile(rf"(?ai)(?:https://)?({_HOST_NAME})(:[0-9]{{1,5}})?((?:/[A-Za-z0-9._~-]+)*)/?")
+
+Rows = list[dict[str, Any]]
+
+
+class Target(Section, frozen=True):
+    """What the edge knows of an item of `topology_services` or `topology_host_services`. The latter has no `kind`."""
+
+    name: str = ""
+    kind: str = ""
+    hosts: str = "app"
+    health: Annotated[str, forms.TEXT.or_empty("/")] = "/"
+    metrics: Annotated[str, forms.TEXT.or_empty()] = ""
+    sticky: bool = False
+    routes: tuple[Route, ...] = ()
+
+    def backend(self, route: Route) -> str:
+        """Return the name of the backend that gets the requests of a route."""
+        return f"{self.name}_{int(route.timeout_ms)}_{int(route.retries)}" + "_retry_posts" * route.retry_posts
+
+    def hidden(self, route: Route) -> str:
+        """Return a regular expression for the metrics if the route includes them without naming them.
+
+        It matches their path and all below it, in any spelling that a server may accept. Use it without regard to case.
+        """
+        metrics, named = _segments(self.metrics.partition("?")[0]), _segments(route.path)
+        if route.exact or len(named) >= len(metrics) or metrics[: len(named)] != named:
+            return ""
+        segments = "".join(f"{_SEPARATOR}++{''.join(map(_spellings, segment))}" for segment in metrics)
+        return f"^{segments}(?:$|%00|{_SEPARATOR})"
+
+
+def _segments(path: str) -> list[bytes]:
+    return [segment for segment in unquote_to_bytes(path).lower().split(b"/") if segment]
+
+
+def _spellings(byte: int) -> str:
+    return rf"(?:\x{byte:02x}|%{byte:02x}|%{bytes([byte]).upper().hex()})"
+
+
+def routes(targets: Sequence[Target]) -> Rows:
+    """Return each route: what it matches and the backend that gets the requests.
+
+    HAProxy uses the first route that matches, so the most specific one comes first. Routes with a host name come before
+    those without, then longer paths, exact paths, routes with an `end` (longer ones first), and routes with a method.
+    """
+    found: Rows = [
+        {
+            "service": target.name,
+            "platform": target.kind != "web",
+            "host": route.host.lower(),
+            "path": route.path,
+            "exact": route.exact,
+            "end": route.end,
+            "method": route.method.upper(),
+            "backend": target.backend(route),
+            "cache": route.cached_for,
+            "hidden": target.hidden(route),
+        }
+        for target in targets
+        for route in target.routes
+    ]
+    return sorted(
+        found,
+        key=lambda route: (
+            *(not route["host"], -len(route["path"]), not route["exact"], -len(route["end"]), not route["method"]),
+            *(route["host"], route["path"], route["end"]),
+        ),
+    )
+
+
+def platform_first(ordered: Rows, urls: list[str], reserved: str = "") -> Rows:
+    """Return the result of `routes` with the routes of the login and the operators' pages before those of services.
+
+    Only routes for a host name that none of the platform's `urls` has stay before them. No service gets requests for
+    the host name `reserved`.
+    """
+    names = {"", reserved, *((urlsplit(url).hostname or "").rstrip(".") for url in urls)}
+    rest = {"platform": True, "host": reserved, "path": "/", "backend": "none"}
+    rest |= dict.fromkeys(("service", "exact", "end", "method", "cache", "hidden"), "")
+    return sorted(
+        [*ordered, rest] if reserved else ordered,
+        key=lambda route: (route["host"].rstrip(".") in names, not route["platform"]),
+    )
+
+
+def backends(targets: Sequence[Target]) -> Rows:
+    """Return one backend for each combination of service, timeout and retry policy, and one for its uploads.
+
+    Only the first backend of a service runs health checks. The others use its results.
+    """
+    found: dict[str, dict[str, Any]] = {}
+    for target in targets:
+        checked_by = ""
+        for route in target.routes:
+            if (name := target.backend(route)) not in found:
+                found[name] = {
+                    "name": name,
+                    "service": target.name,
+                    "group": target.hosts,
+                    "health": target.health,
+                    "timeout_ms": int(route.timeout_ms),
+                    "retries": int(route.retries),
+                    "retry_posts": route.retry_posts,
+                    "sticky": target.sticky,
+                    "canary": target.kind == "web",
+                    # Its requests are short and go to replicas, so waiting means overload.
+                    "watched": target.kind == "web" and route.timeout_ms > 0,
+                    "checked_by": checked_by,
+                    "uploads": False,
+                }
+                checked_by = checked_by or name
+        # Streams have so many places on each host that their uploads need no others.
+        if longest := max((int(route.timeout_ms) for route in target.routes), default=0):
+            name = f"{target.name}_uploads"
+            own = {"name": name, "timeout_ms": longest, "retries": 1, "retry_posts": False, "uploads": True}
+            found[name] = found[checked_by] | own | {"checked_by": checked_by, "watched": False}
+    return list(found.values())
+
+
+def longest_request_ms(found: Rows, stream_ms: int) -> int:
+    """Return how long all attempts of a request to these backends can take together, or the pause of a stream."""
+    return int(max([stream_ms, *((one["timeout_ms"] or stream_ms) * (one["retries"] + 1) for one in found)]))
+
+
+def broken_rules(targets: Sequence[Target], groups: Mapping[str, object], connect_ms: int) -> Iterator[str]:
+    """Yield a message for each reason why the edge cannot serve all these routes."""
+    if names := [one.name for one in targets if one.hosts not in groups]:
+        yield f"`hosts` of {', '.join(names)} must be a group of the inventory: {', '.join(sorted(groups))}"
+    matches = sorted(" ".join(one[key] for key in ("host", "path", "end", "method")) for one in routes(targets))
+    if len(set(matches)) < len(matches):
+        yield (
+            "two routes have the same host, path, end and method, so HAProxy cannot choose between them. These are all "
+            f"routes: {' | '.join(matches)}"
+        )
+    if names := [one.name for one in targets if any(0 != route.timeout_ms < connect_ms for route in one.routes)]:
+        yield (
+            f"`timeout_ms` of a route must be at least haproxy_connect_timeout_ms, {connect_ms}, or 0 for a stream. "
+            f"Check the routes of {', '.join(names)}"
+        )
+
+
+def edge_redirects(given: Mapping[Any, Any]) -> dict[str, Any]:
+    """Return the new address for each host name of `haproxy_redirects` in `targets`, and each mistake in `problems`."""
+    wanted = {str(name).strip().lower(): str(target).strip() for name, target in given.items()}
+    targets, problems = {}, []
+    for name, target in wanted.items():
+        if not re.fullmatch(_HOST_NAME, name):
+            problems.append(f"each key must be a host name such as www.example.com (it has {name})")
+        elif not (found := _ADDRESS.fullmatch(target)):
+            problems.append(f"{name} must lead to an address such as https://example.com/shop (it is {target})")
+        elif found[1].lower() in wanted:
+            problems.append(f"{name} must lead to a name that is not redirected itself (it is {target})")
+        else:
+            targets[name] = f"https://{found[1].lower()}{found[2] or ''}{found[3]}"
+    return {"targets": targets, "problems": problems}
