@@ -2,15 +2,21 @@
 
 from __future__ import annotations
 
-from typing import Annotated
+from collections.abc import Mapping, Sequence
+from typing import Annotated, Any
 
 from freehold.model import forms
-from freehold.model.section import Section
+from freehold.model.section import Section, plain
 
 METRIC_NAME = "[a-z][a-z0-9_]*"
-# The metrics that need no query. Only a web service has those of requests.
+# The metrics that need no query. Hosts report them for their replicas, and Prometheus scrapes them every two seconds.
+KNOWN_METRICS = {
+    "cpu": 'avg(rate(freehold_replica_cpu_seconds_total{{service="{name}"}}[6s])) / {cpus}',
+    "in_flight": 'avg(avg_over_time(freehold_replica_in_flight{{service="{name}"}}[6s]))',
+    "rate": 'avg(rate(freehold_replica_requests_total{{service="{name}"}}[6s]))',
+}
+# Only a web service has these.
 OF_REQUESTS = ("in_flight", "rate")
-KNOWN_METRICS = ("cpu", *OF_REQUESTS)
 
 
 class Metric(Section, frozen=True):
@@ -25,6 +31,11 @@ class Metric(Section, frozen=True):
     up."""
     query: Annotated[str, forms.TEXT.or_empty()] = ""
     """PromQL that returns one value without labels. Prometheus then scrapes the service every two seconds."""
+
+    def for_roles(self, known: Mapping[str, str]) -> dict[str, Any]:
+        """Return it with `expr`, which is its own query or the known one of its name."""
+        expression = self.query or known.get(self.name, "")
+        return {"name": self.name, "target": float(self.target), "expr": expression, "query": self.query}
 
 
 class Up(Section, frozen=True):
@@ -67,3 +78,25 @@ class Scaling(Section, frozen=True):
         """Return whether each metric has one value. A service without requests has none for those of requests."""
         counts_requests = any(one.name in OF_REQUESTS and not one.query for one in self.metrics)
         return len({one.name for one in self.metrics}) == len(self.metrics) and (gets_requests or not counts_requests)
+
+    def policy(self, name: str, cpus: float) -> dict[str, Any]:
+        """Return the policy of a service as Prometheus and the autoscaler read it."""
+        known = {metric: query.format(name=name, cpus=float(cpus)) for metric, query in KNOWN_METRICS.items()}
+        metrics = [one.for_roles(known) for one in self.metrics]
+        return plain(self) | {"min": int(self.min), "max": int(self.max), "metrics": metrics}
+
+    def on_host(self, host: str, hosts: Sequence[str], recorded: int, away: Sequence[str]) -> dict[str, int]:
+        """Return the number of `replicas` on one of its hosts now, at `least` and at `most`.
+
+        `recorded` is the number on all hosts together. The other hosts take over the replicas of hosts that are `away`,
+        up to their own maximum.
+        """
+        now = spread(min(max(recorded, self.min), self.max), [one for one in hosts if one == host or one not in away])
+        most = spread(self.max, hosts)[host]
+        return {"replicas": min(now[host], most), "least": spread(self.min, hosts)[host], "most": most}
+
+
+def spread(replicas: int, hosts: Sequence[str]) -> dict[str, int]:
+    """Return the number of replicas on each host of a service: even shares, and the rest on the first hosts by name."""
+    each, more = divmod(int(replicas), len(hosts))
+    return {host: each + (place < more) for place, host in enumerate(sorted(hosts))}

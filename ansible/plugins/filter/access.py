@@ -7,8 +7,7 @@ from typing import Any
 from urllib.parse import unquote
 
 from freehold.model.need import IN_COMMANDS, OWN, USE
-from freehold.model.needs import read_needs
-from freehold.model.section import Place
+from freehold.model.services import read_services
 from freehold.model.volumes import mounts
 from freehold.service_data.secret_versions import current
 
@@ -52,28 +51,19 @@ def _services(inventory: Mapping[str, Any]) -> Iterator[tuple[str, ...]]:
     passwords = {key: [("bucket", name, USE)] for name, key in inventory["bucket_keys"].items()}
     for password, right in dict.fromkeys(one for host in inventory["hosts"] for one in _passwords(host) if one[0]):
         passwords.setdefault(str(password), []).append(right)
-    for service in inventory["services"]:
-        own, egress, once = (
-            current(inventory["stored"], service["name"]),
-            service["egress"],
-            service["pre_deploy_secrets"],
-        )
-        values = [
-            *map(secrets.get, service["secrets"]),
-            *service["settings"].values(),
-            *(s.value for s in own.values()),
-        ]
-        needs = read_needs(service["needs"], Place(service["name"]))
+    for service in read_services(inventory["services"])[0]:
+        own, egress, once = current(inventory["stored"], service.name), service.egress, service.pre_deploy_secrets
+        values = [*map(secrets.get, service.secrets), *service.settings.values(), *(one.value for one in own.values())]
         rights = [
-            *(right for need in needs.values() for right in need.rights()),
-            *(("volume", one.name, "read" if one.mode == "ro" else USE) for one in mounts(service["volumes"])),
+            *(right for need in service.needs.values() for right in need.rights()),
+            *(("volume", one.name, "read" if one.mode == "ro" else USE) for one in mounts(service.volumes)),
             *_by_values(values, passwords, egress),
             *((*one[:2], one[2] + IN_COMMANDS) for one in _by_values([*map(secrets.get, once)], passwords, egress)),
-            *(("secret", name, "read") for name in [*service["secrets"], *own]),
+            *(("secret", name, "read") for name in [*service.secrets, *own]),
             *(("secret", name, "read" + IN_COMMANDS) for name in once),
             *(("network", name, "connect") for name in egress),
         ]
-        yield from (("service", service["name"], *right) for right in sorted(set(rights)))
+        yield from (("service", service.name, *right) for right in sorted(set(rights)))
 
 
 def _people(inventory: Mapping[str, Any]) -> Iterator[tuple[str, ...]]:

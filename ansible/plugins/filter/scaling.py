@@ -1,4 +1,4 @@
-"""Scaling of services and hosts with the load: complete policies, and the distribution of replicas over hosts."""
+"""Scaling of services and hosts with the load: their policies, and the replicas on each host."""
 
 from __future__ import annotations
 
@@ -6,16 +6,8 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from freehold.model.scaling import METRIC_NAME, Down, Up
-from freehold.model.section import plain
-
-# Each host reports these metrics for its replicas, and Prometheus scrapes them every two seconds
-# (roles/service/files/replicas.py).
-QUERIES = {
-    "cpu": 'avg(rate(freehold_replica_cpu_seconds_total{{service="{name}"}}[6s])) / {cpus}',
-    "in_flight": 'avg(avg_over_time(freehold_replica_in_flight{{service="{name}"}}[6s]))',
-    "rate": 'avg(rate(freehold_replica_requests_total{{service="{name}"}}[6s]))',
-}
+from freehold.model.scaling import METRIC_NAME, Metric
+from freehold.model.services import read_only
 
 # Adding a host takes a minute, and when one is removed, its replicas must move.
 HOSTS_UP = {"window_seconds": 0, "step": 1, "pause_seconds": 120}
@@ -36,29 +28,15 @@ ADDED = {"postgres": "replica"}
 REPLICAS_MAX = 3
 
 
-def spread(replicas: int, hosts: Sequence[str]) -> dict[str, int]:
-    """Return the number of replicas on each host of a service: even shares, and the rest on the first hosts by name."""
-    each, more = divmod(int(replicas), len(hosts))
-    return {host: each + (place < more) for place, host in enumerate(sorted(hosts))}
-
-
 def scaling_policies(services: Sequence[Mapping[str, Any]]) -> list[dict[str, Any]]:
     """Return the policy of each service that has one.
 
     A policy has `name`, `hosts`, `min`, `max`, `metrics` (`name`, `target`, `expr`, `query`), `up` and `down`.
     """
     return [
-        {
-            "name": service["name"],
-            "hosts": service["hosts"],
-            "min": int(service["scaling"]["min"]),
-            "max": int(service["scaling"]["max"]),
-            "metrics": [_metric(metric, _known(service)) for metric in service["scaling"]["metrics"]],
-            "up": plain(Up()) | service["scaling"].get("up", {}),
-            "down": plain(Down()) | service["scaling"].get("down", {}),
-        }
-        for service in services
-        if service["scaling"]
+        {"name": one.name, "hosts": one.hosts} | one.scaling.policy(one.name, one.cpus)
+        for one, _ in read_only(services, "scaling", "hosts", "cpus")
+        if one.scaling
     ]
 
 
@@ -79,6 +57,7 @@ def host_policies(
         name: HOST_QUERIES[name].format(hosts="|".join(here), services="|".join(scaled), tier=tier)
         for name in KNOWN[tier]
     }
+    metrics = scaling["metrics"]
     always = len(set(groups.get(tier, [])) - set(groups.get(ADDED[tier], []))) if tier in ADDED else 0
     return [
         {
@@ -86,7 +65,7 @@ def host_policies(
             "there": here,
             "min": int(scaling["min"]) + always,
             "max": int(scaling["max"]) + always,
-            "metrics": [_metric(metric, known) for metric in scaling["metrics"]],
+            "metrics": [Metric(one["name"], one["target"], one.get("query", "")).for_roles(known) for one in metrics],
             "up": HOSTS_UP | scaling.get("up", {}),
             "down": HOSTS_DOWN | scaling.get("down", {}),
         }
@@ -129,15 +108,6 @@ def host_policy_problems(
     return [f"{variable}: {problem}" for problem, there in found.items() if there]
 
 
-def _known(service: Mapping[str, Any]) -> dict[str, str]:
-    return {name: query.format(name=service["name"], cpus=float(service["cpus"])) for name, query in QUERIES.items()}
-
-
-def _metric(metric: Mapping[str, Any], known: Mapping[str, str]) -> dict[str, Any]:
-    name, query = metric["name"], metric.get("query", "")
-    return {"name": name, "target": float(metric["target"]), "expr": query or known.get(name, ""), "query": query}
-
-
 def placed(
     services: Sequence[Mapping[str, Any]],
     groups: Mapping[str, list[str]],
@@ -145,29 +115,14 @@ def placed(
     recorded: Mapping[str, int],
     away: Sequence[str] = (),
 ) -> list[dict[str, Any]]:
-    """Return the services with their number of replicas on a host: `replicas` now, at `least` and at `most`.
-
-    `recorded` has the number on all hosts together, for each service whose number was ever changed. The other hosts
-    take over the replicas of hosts that are `away`, up to their own maximum.
-    """
-    return [dict(service) | _here(service, groups, host, recorded, away) for service in services]
-
-
-def _here(
-    service: Mapping[str, Any],
-    groups: Mapping[str, list[str]],
-    host: str,
-    recorded: Mapping[str, int],
-    away: Sequence[str],
-) -> dict[str, int]:
-    policy, always = service["scaling"], int(service["replicas"])
-    if not policy:
-        return {"replicas": always, "least": always, "most": always}
-    least, most, hosts = int(policy["min"]), int(policy["max"]), groups[service["hosts"]]
-    now = min(max(int(recorded.get(service["name"], least)), least), most)
-    here = [one for one in hosts if one == host or one not in away]
-    bound = spread(most, hosts)[host]
-    return {"replicas": min(spread(now, here)[host], bound), "least": spread(least, hosts)[host], "most": bound}
+    """Return the services with their number of replicas on a host. `recorded` lacks those that never scaled."""
+    found = []
+    for entry, (one, _) in zip(services, read_only(services, "scaling", "replicas"), strict=True):
+        here = dict.fromkeys(("replicas", "least", "most"), int(one.replicas))
+        if one.scaling:
+            here = one.scaling.on_host(host, groups[entry["hosts"]], int(recorded.get(one.name, 0)), away)
+        found.append({**entry, **here})
+    return found
 
 
 class FilterModule:

@@ -104,7 +104,7 @@ def _replicas(container: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
             yield {"link": f"{unit}.container", "dest": f"{QUADLETS}/{unit}{replica}.container"}
         return
     task = service["task"] | {
-        "command": list(map(str, service["command"] or [])),
+        "command": list(map(str, service["command"])),
         "has_routes": bool(service["routes"]),
         "listen": f"{replica_network(service, '')}.11:{service['port']}",
     }

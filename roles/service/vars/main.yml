@@ -17,8 +17,6 @@ __service_schedules: >-
 # How long an update waits for the commands that run on a host.
 __service_jobs_seconds: 300
 
-__service_policies: "{{ __service_all | selectattr('hosts', 'in', group_names) | freehold.platform.scaling_policies }}"
-
 __service_secret_names: >-
   {{ (__service_here | map(attribute='secrets') | flatten
       + __service_here | map(attribute='pre_deploy_secrets') | flatten) | unique }}

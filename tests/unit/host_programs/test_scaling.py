@@ -18,6 +18,7 @@ import yaml
 from freehold.controller import prerequisites
 from freehold.controller.progress import phase
 from freehold.dev import checks
+from freehold.model.scaling import spread
 from freehold_agent import autoscaler
 from freehold_agent.etcd import UnreachableError
 from freehold_agent.replicas import agent as replicas
@@ -602,8 +603,8 @@ def test_rules_are_worked_out_as_often_as_the_autoscaler_believes(played: Played
 @pytest.mark.parametrize("most", range(10))
 def test_replicas_are_spread_evenly_and_the_first_by_name_have_one_more(most: int) -> None:
     """In whatever order the hosts are given; hosts themselves work out the same."""
-    spread = scaling.spread(most, ["app3", "app1", "app2"])
-    counts = [spread[host] for host in HOSTS]
+    shares = spread(most, ["app3", "app1", "app2"])
+    counts = [shares[host] for host in HOSTS]
     assert sum(counts) == most
     assert counts == sorted(counts, reverse=True)
     assert max(counts) - min(counts) <= 1
@@ -639,7 +640,7 @@ def test_hosts_have_their_shares_of_the_record_within_the_bounds(recorded: dict[
     """Of a service whose number was never changed, of the least."""
     placed = {host: scaling.placed([SCALED], {"app": list(HOSTS)}, host, recorded)[0] for host in HOSTS}
     for key, sum_of_all in (("replicas", total), ("least", 2), ("most", 7)):
-        assert {host: entry[key] for host, entry in placed.items()} == scaling.spread(sum_of_all, HOSTS)
+        assert {host: entry[key] for host, entry in placed.items()} == spread(sum_of_all, HOSTS)
     assert all(entry["name"] == "orders-api" for entry in placed.values())
 
 
