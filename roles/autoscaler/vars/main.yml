@@ -45,9 +45,7 @@ __autoscaler_policy_problems: >-
 
 __autoscaler_rules:
   - that: __autoscaler_password | length > 0
-    msg: >-
-      etcd_autoscaler_password is empty. In the lab `freehold up` generates it; elsewhere set it in
-      inventories/NAME/group_vars/all/vault.yml.
+    msg: "etcd_autoscaler_password is empty. {{ __topology_secret_advice }}"
   - that: __autoscaler_prometheus | length > 0
     msg: "The group prometheus is empty or missing. Its hosts calculate how many replicas services need."
   - that: __autoscaler_settings.record.endpoints | length > 0

@@ -41,8 +41,8 @@ __base_rules:
     msg: "{{ __application_problem }}"
   - that: needs_secret | default('') | string | length > 0 or not topology_needs | freehold.platform.has_passwords
     msg: >-
-      needs_secret is empty, and the passwords for `needs` of services are derived from it. In the lab `freehold up`
-      generates it; elsewhere set it in inventories/NAME/group_vars/all/vault.yml.
+      needs_secret is empty, and the passwords for `needs` of services are derived from it.
+      {{ __topology_secret_advice }}
   - that: topology_operators | freehold.platform.operator_problems | length == 0
     msg: "topology_operators: {{ topology_operators | freehold.platform.operator_problems | join('; ') }}."
   - that: __base_apt_problems | length == 0

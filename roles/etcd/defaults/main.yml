@@ -9,8 +9,6 @@ etcd_snapshot_count: 10000
 etcd_form_seconds: 90
 etcd_yield_seconds: 20
 
-# Users besides root. Each only has access to the keys that begin with its prefix. With `access: read`, it can only read
-# them.
 etcd_users:
   - name: patroni
     prefix: /service/

@@ -54,9 +54,7 @@ __etcd_rules:
       zone: all etcd hosts ({{ __etcd_hosts | join(', ') }}) are in zone {{ __etcd_zones | first | default('') }}, so
       the cluster fails if that zone fails. Spread them over three zones.
   - that: etcd_root_password | length > 0
-    msg: >-
-      etcd_root_password is empty. In the lab `freehold up` generates it; elsewhere set it in
-      inventories/NAME/group_vars/all/vault.yml.
+    msg: "etcd_root_password is empty. {{ __topology_secret_advice }}"
   - that: etcd_users | map(attribute='password') | reject | length == 0
     msg: >-
       etcd_users: no password for {{ etcd_users | rejectattr('password') | map(attribute='name') | join(', ') }}. In the

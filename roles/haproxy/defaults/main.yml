@@ -19,10 +19,7 @@ haproxy_hsts_seconds: 31536000
 haproxy_hsts_subdomains: false
 haproxy_redirects: {}
 haproxy_http3: false
-# Networks from which the header traceparent is accepted, with its sampling decision. For all other requests, the edge
-# starts a new trace.
 haproxy_traced_networks: []
-# Of fast successes. 0 logs all of them.
 haproxy_logged_per_second: 0
 haproxy_prefer_local: false
 

@@ -31,7 +31,6 @@ keycloak_browsers: "{{ topology_application.keycloak_browsers | default([]) }}"
 # Whether access tokens of a client of `needs.login` name that client as an audience.
 keycloak_own_audiences: false
 
-# Further settings of the realm, with the names of Keycloak's RealmRepresentation.
 keycloak_realm_settings: {}
 
 # Keys that sign tokens. The sample shop reads them again after 330 s at the latest.

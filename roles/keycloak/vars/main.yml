@@ -161,13 +161,9 @@ __keycloak_rules:
   - that: __keycloak_clashes | length == 0
     msg: "services: {{ __keycloak_clashes | join('. ') }}. Give the need another `name`."
   - that: keycloak_admin_secret | length > 0
-    msg: >-
-      keycloak_admin_secret is empty. In the lab `freehold up` generates it; elsewhere set it in
-      inventories/NAME/group_vars/all/vault.yml.
+    msg: "keycloak_admin_secret is empty. {{ __topology_secret_advice }}"
   - that: keycloak_database_password | length > 0
-    msg: >-
-      keycloak_database_password is empty. In the lab `freehold up` generates it; elsewhere set it in
-      inventories/NAME/group_vars/all/vault.yml.
+    msg: "keycloak_database_password is empty. {{ __topology_secret_advice }}"
   - that: keycloak_machines | rejectattr('secret') | length == 0
     msg: >-
       keycloak_machines: `secret` is empty for {{ keycloak_machines | rejectattr('secret') | map(attribute='name') |

@@ -38,7 +38,7 @@ __openbao_rules:
   - that: not __openbao_is_needed or __openbao_secrets | map('length') | min >= 20
     msg: >-
       openbao_secret and its previous values must have at least 20 characters, because a service needs `encryption`.
-      In the lab `freehold up` generates it; elsewhere set it in inventories/NAME/group_vars/all/vault.yml.
+      {{ __topology_secret_advice }}
   - that: __openbao_fingerprints[:__openbao_known | length] == __openbao_known
     msg: >-
       openbao_secret and openbao_secrets_previous lack a value that {{ inventory_hostname }} has used, or have another

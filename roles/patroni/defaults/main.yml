@@ -16,10 +16,8 @@ patroni_reserved_mb: 2048
 patroni_default_quota_mb: 0
 patroni_quotas_mb: {}
 
-# PostgreSQL parameters for the whole cluster, in addition to this role's own.
 patroni_parameters: {}
 
-# Database roles with a login.
 patroni_users: >-
   {{ topology_application.patroni_users | default([])
      + [{'name': 'keycloak', 'password': keycloak_database_password}] }}

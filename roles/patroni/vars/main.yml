@@ -247,21 +247,15 @@ __patroni_rules:
       {{ __patroni_zones | first | default('') }}. If you lose that zone, you lose the database. Spread the hosts over
       several zones.
   - that: patroni_replication_password | length > 0
-    msg: >-
-      patroni_replication_password is empty. In the lab `freehold up` generates it; elsewhere set it in
-      inventories/NAME/group_vars/all/vault.yml.
+    msg: "patroni_replication_password is empty. {{ __topology_secret_advice }}"
   - that: patroni_rewind_password | length > 0
-    msg: >-
-      patroni_rewind_password is empty. In the lab `freehold up` generates it; elsewhere set it in
-      inventories/NAME/group_vars/all/vault.yml.
+    msg: "patroni_rewind_password is empty. {{ __topology_secret_advice }}"
   - that: "'$$' not in patroni_replication_password and '$$' not in patroni_rewind_password"
     msg: >-
       patroni_replication_password and patroni_rewind_password must not contain $$, or Patroni cannot create these
       users. `freehold secrets` prints new ones.
   - that: patroni_etcd_password | length > 0
-    msg: >-
-      patroni_etcd_password is empty. In the lab `freehold up` generates it; elsewhere set it in
-      inventories/NAME/group_vars/all/vault.yml.
+    msg: "patroni_etcd_password is empty. {{ __topology_secret_advice }}"
   - that: patroni_users | map(attribute='password') | reject | length == 0
     msg: >-
       patroni_users: no password for {{ patroni_users | rejectattr('password') | map(attribute='name') | join(', ') }}.

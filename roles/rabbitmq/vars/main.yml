@@ -214,9 +214,7 @@ __rabbitmq_rules:
       rabbitmq_queue_quota_mb and rabbitmq_max_queues must be 0 or more (they are {{ rabbitmq_queue_quota_mb }} and
       {{ rabbitmq_max_queues }}).
   - that: __rabbitmq_empty_secrets | length == 0
-    msg: >-
-      {{ __rabbitmq_empty_secrets | join(' and ') }} is empty. In the lab `freehold up` generates it; elsewhere set it
-      in inventories/NAME/group_vars/all/vault.yml.
+    msg: "{{ __rabbitmq_empty_secrets | join(' and ') }} is empty. {{ __topology_secret_advice }}"
   - that: rabbitmq_erlang_cookie is match('^[ -~]{0,255}$')
     msg: rabbitmq_erlang_cookie must have at most 255 characters, all ASCII. `freehold secrets` prints a new one.
   - that: rabbitmq_users | rejectattr('password') | length == 0

@@ -107,21 +107,17 @@ __service_rules:
     msg: "services: {{ __service_clashes | join('. ') }}. Remove one of them."
   - that: __service_empty_secrets | length == 0
     msg: >-
-      services: the secret {{ __service_empty_secrets | join(', ') }} is unknown or empty. In the lab `freehold up`
-      generates it; elsewhere set it in inventories/NAME/group_vars/all/vault.yml.
+      services: the secret {{ __service_empty_secrets | join(', ') }} is unknown or empty.
+      {{ __topology_secret_advice }}
   - that: __service_budget_mb | int <= memory_mb | int
     msg: >-
       services: the replicas on {{ inventory_hostname }} may take {{ __service_budget_mb }} MB together, but memory_mb
       of the host is {{ memory_mb }}. Lower `memory_mb`, `replicas` or `task.concurrency` of a service, or give the host
       more memory.
   - that: __service_etcd_password | length > 0
-    msg: >-
-      etcd_deploy_password is empty. In the lab `freehold up` generates it; elsewhere set it in
-      inventories/NAME/group_vars/all/vault.yml.
+    msg: "etcd_deploy_password is empty. {{ __topology_secret_advice }}"
   - that: __service_agent_password | length > 0
-    msg: >-
-      etcd_replicas_password is empty. In the lab `freehold up` generates it; elsewhere set it in
-      inventories/NAME/group_vars/all/vault.yml.
+    msg: "etcd_replicas_password is empty. {{ __topology_secret_advice }}"
   - that: __service_all | selectattr('schedules') | length == 0
       or 'schedules' in etcd_users | default([{'name':'schedules'}]) | map(attribute='name')
     msg: "etcd_users lacks the user schedules, which `schedules` of services need. Copy it from the default."

@@ -1,7 +1,7 @@
 ---
 # The information that roles have about other hosts. A role that needs it names this role in meta/main.yml, which runs
 # no tasks. Addresses come from the inventory (`address`), not from facts, so that a play limited to one host still
-# knows all of them.
+# knows all of them. meta/variables.yml describes each variable.
 topology_addresses: >-
   {{ dict(groups['all'] | zip(groups['all'] | map('extract', hostvars, 'address'))) }}
 topology_zones: >-
@@ -11,33 +11,22 @@ topology_ssh_ports: >-
   {{ dict(groups['all']
      | zip(groups['all'] | map('extract', hostvars, 'ansible_port') | map('default', 22) | map('int'))) }}
 topology_domain: freehold.internal
-# Name in the certificates of all Prometheus servers. Exporters accept no other.
 topology_prometheus_name: "prometheus.{{ topology_domain }}"
 # Name in the certificates of Grafana, which Prometheus accepts for queries.
 topology_grafana_name: "grafana.{{ topology_domain }}"
-# Name in the certificates of autoscalers, which Prometheus accepts for queries too.
 topology_autoscaler_name: "autoscaler.{{ topology_domain }}"
-# TLS configuration of all exporters. Its certificate comes from the role node_exporter, which runs on every host.
 topology_exporter_web_file: /etc/prometheus/exporter-web.yml
-# Without one, users reach the edge hosts by DNS records.
 topology_vip: ""
-# A zone for which the edge hosts are the name servers, and how long clients may remember an edge host's address.
 topology_dns_zone: ""
 topology_dns_seconds: 10
-# An address that all edge hosts announce to routers.
 topology_bgp_address: ""
-# On AWS, the tag `Name` of the Elastic IP that users connect to. It points to the edge host that has topology_vip.
 topology_elastic_ip: "freehold-{{ inventory_dir | basename }}-edge"
-# Address that users open, and issuer of the access tokens that services accept.
 topology_url: "https://{{ topology_vip }}"
 topology_issuer: "{{ topology_url }}/auth/realms/freehold"
-# Address of Grafana and the log search. With another host name than that of topology_url, no service shares it.
 topology_operators_url: "{{ topology_url }}"
 
-# Folder on the controller with the CA and the secrets of this environment.
 topology_state_dir: ""
 
-# Certificates of the internal CA on every host.
 topology_pki_dir: /etc/freehold/pki
 topology_ca_file: "{{ topology_pki_dir }}/ca.crt"
 topology_certificate_days: 90
@@ -53,22 +42,16 @@ topology_tiers: [edge, app, data, ops, replica, shard, broker]
 topology_tier_networks: >-
   {{ topology_own_addresses
      | combine({'edge': topology_own_addresses.edge | reject('eq', topology_vip ~ '/32')}) }}
-# The addresses of each tier's hosts. An edge host may also send from the virtual IP.
 topology_own_addresses: >-
   {{ dict(topology_tiers
      | zip(topology_tiers | map('extract', {'replica': [], 'shard': [], 'broker': []}
            | combine(groups, {'app': (groups['app'] + groups['standby'] | default([])) | unique}))
      | map('map', 'extract', topology_addresses) | map('map', 'regex_replace', '$', '/32')))
      | combine({'edge': [topology_vip ~ '/32'] if topology_vip else []}, list_merge='append') }}
-# Networks from which Ansible connects. They have access to SSH.
 topology_controller_networks: []
-# Networks of load balancers or a CDN in front of the edge, whose header X-Forwarded-For names the client.
 topology_trusted_proxies: []
-# People with accounts of their own on the hosts, the dashboards and the log search (docs/how-to/access.md).
 topology_operators: []
-# The same with all keys, for roles to read.
 topology_people: "{{ topology_operators | freehold.platform.operators }}"
-# Hosts of the inventory through which Ansible reaches this one (ProxyJump or ProxyCommand in its SSH arguments).
 topology_jump_hosts: >-
   {{ [ansible_ssh_args | default(''), ansible_ssh_common_args | default(''),
       ansible_ssh_extra_args | default('')] | freehold.platform.jump_hosts(topology_addresses, hostvars) }}
@@ -77,8 +60,6 @@ topology_jump_hosts: >-
 topology_ports: "{{ {} | freehold.platform.with_ports }}"
 topology_components: "{{ topology_ports | freehold.platform.components }}"
 
-# Port on which the host proxy of each host serves its own metrics and those of programs behind it. On edge hosts, the
-# load balancer has the first port.
 topology_host_proxy_metrics: >-
   {{ dict(groups['all'] | product([topology_ports.haproxy_metrics]))
      | combine(dict(groups['edge'] | default([])
@@ -88,24 +69,17 @@ topology_host_proxy_metrics: >-
 # its root, and they return the requests to its own socket there, inner.sock.
 topology_edge_sockets: /var/lib/haproxy
 
-# Number of the tiers app, data and ops that share this host. Each of them gets an equal part of its memory.
 topology_memory_parts: "{{ [['app', 'data', 'ops'] | intersect(group_names) | length, 1] | max }}"
 
-# Ports on which a host presents each certificate of the internal CA, by the name of the certificate. With `postgres:`,
-# TLS starts after a request in PostgreSQL's protocol.
 topology_certificate_ports: >-
   {{ topology_components.certificate_ports
      | combine({'host_proxy': [topology_host_proxy_metrics[inventory_hostname]]}) }}
 
-# The access matrix. The firewall of every host is generated from it, and denies everything else. `from` names tiers,
-# `controller` or `any`; `to` is an inventory group.
 topology_access: "{{ topology_platform_access }}"
 topology_platform_access: >-
   {{ topology_ports | freehold.platform.firewall_rows(topology_ssh_ports[inventory_hostname]) }}
 
-# More rows, each only if the variable that it names in `with` is set.
 topology_optional_access: "{{ topology_components.optional_access }}"
-# Stores that outside clients reach through the edge (docs/how-to/tcp.md).
 topology_published: {}
 topology_tcp: >-
   {{ services | freehold.platform.with_compose(topology_compose_services, topology_application)
@@ -126,10 +100,8 @@ topology_all_access: >-
 # - `internet`: all addresses except private ones and those of the platform
 topology_endpoints: "{{ topology_components.endpoints }}"
 
-# Name servers for containers, by default those of the host. If that is one on loopback, set the name servers behind it.
 topology_resolvers: "{{ (ansible_facts['dns'] | default({})).nameservers | default([]) }}"
 
-# Hosts that run Grafana: none, if no source provided it (freehold/artifacts.py).
 topology_grafana_hosts: >-
   {{ groups['grafana'] | default([]) | sort
      if query('ansible.builtin.fileglob', topology_state_dir ~ '/artifacts/grafana_*') else [] }}
@@ -151,48 +123,35 @@ topology_host_services: >-
                      {'path': '/select/oauth2/', 'timeout_ms': 35000}]}]
         if topology_log_search_hosts else []) }}
 
-# Hosts that store traces: none, if no source provided Jaeger (freehold/artifacts.py).
 topology_jaeger_hosts: >-
   {{ groups['jaeger'] | default([]) | sort
      if query('ansible.builtin.fileglob', topology_state_dir ~ '/artifacts/jaeger-*') else [] }}
 
-# Hosts that store the logs of all hosts: none, if no source provided VictoriaLogs.
 topology_loki_hosts: >-
   {{ groups['loki'] | default([]) | sort
      if query('ansible.builtin.fileglob', topology_state_dir ~ '/artifacts/victoria-logs-*') else [] }}
 
-# Hosts where operators search logs in a browser: none, if no source provided oauth2-proxy or its secrets are not set.
 topology_log_search_hosts: >-
   {{ topology_loki_hosts if query('ansible.builtin.fileglob', topology_state_dir ~ '/artifacts/oauth2-proxy-*')
   and oauth2_proxy_client_secret | default('') and oauth2_proxy_cookie_secret | default('') else [] }}
 
-# Buckets with the S3 API (docs/how-to/buckets.md).
 topology_buckets: "{{ topology_application.topology_buckets | default([]) }}"
 
-# Public buckets whose objects the edge caches, each with a time in seconds (docs/how-to/cache.md).
 topology_cached_buckets: {}
 
-# Those of topology_buckets, and the buckets that services need.
 topology_all_buckets: "{{ topology_buckets + topology_needs.buckets }}"
 
-# Secret key of each bucket. Its access key is `NAME:freehold`.
 topology_bucket_keys: >-
   {{ topology_all_buckets | freehold.platform.bucket_keys(swift_secret | default('')) }}
 
-# Hosts that store the buckets: those of PostgreSQL without its read replicas. None, if `swift_secret` is not set or
-# `topology_ports` lacks the ports.
 topology_storage_hosts: >-
   {{ groups['postgres'] | default([]) | difference(groups['replica'] | default([])) | sort
      if swift_secret | default('') and 'storage' in topology_ports else [] }}
 
-# Major version of PostgreSQL. After a change, run `freehold upgrade-postgres`. Debian 13 has only 17; others need
-# `base_apt_sources`.
 topology_postgres_version: 17
 
-# Hosts that can back up PostgreSQL. None, if there are no buckets or `backup_passphrase` is not set.
 topology_backup_hosts: "{{ topology_storage_hosts if backup_passphrase | default('') else [] }}"
 
-# Share of requests that are traced, from 0 to 1. The edge chooses them. Errors are always traced.
 topology_traces_ratio: 0.01
 
 # Stores for traces and logs, which listen on loopback. The host proxy accepts requests for them on the same port of the
@@ -217,11 +176,9 @@ topology_stores:
       - {method: POST, path: /insert/jsonline, units: [syslog_ng]}
       - {method: GET, path: /select/logsql/, units: [prometheus]}
 
-# Bridge and subnet of a service's own network on each host, from the service's `number`.
 topology_service_network_prefix: 10.89
 topology_service_bridge_prefix: svc-
 
-# `freehold secrets rotate` keeps its step and the old and new secrets here, in the vault.
 topology_rotation: {}
 
 # First image of each service, REPOSITORY@sha256:..., by the name of the repository. In the lab, they were just built.
@@ -230,29 +187,21 @@ topology_service_images: {}
 
 # What an application adds to the lists of the roles, as in app/platform.yml. meta/main.yml chooses the default.
 topology_application: "{{ __application_default }}"
-# The services that the platform runs (docs/reference/services.md).
 services: "{{ topology_application.services | default([]) }}"
-# Further entries, by project. `freehold deploy` writes them from Compose files.
 topology_compose_services: {}
-# All these entries as they are written, each with a number.
 topology_entries: >-
   {{ services | freehold.platform.with_compose(topology_compose_services, topology_application)
      | freehold.platform.numbered(topology_state_dir) }}
-# The same with all keys, for roles to read.
 topology_services: >-
   {{ topology_entries | freehold.platform.complete_services(topology_application.other_keys | default({})) }}
-# Servers outside the platform that services use, by a name of your choice (docs/reference/external.md).
 external: {}
-# The databases, queues, buckets and clients that `needs` ask for, without passwords.
 topology_needs: "{{ topology_entries | freehold.platform.all_needs(topology_url, external) }}"
-# Stores that have hosts, but no use in the inventory.
 topology_unused_stores: >-
   {{ topology_services
      | freehold.platform.unused_stores(topology_published, groups, hostvars, topology_application) }}
 # Stores that are not started, because nothing has used them yet. tasks/idle_stores.yml finds them.
 topology_idle_stores: []
 
-# The Valkeys that services have for themselves, and the hosts that each have a copy of all of them.
 topology_own_valkeys: "{{ topology_needs | freehold.platform.own_valkeys(topology_ports) }}"
 topology_valkey_hosts: >-
   {{ groups['valkey'] | default([]) | difference(groups['shard'] | default([])) | sort
@@ -262,7 +211,6 @@ topology_valkey_hosts: >-
 # The keys are those of `scaling` of a service. If empty, the number changes only with ansible/scale.yml.
 topology_host_scaling: {}
 topology_replica_scaling: {}
-# The same policies with all keys, for roles to read.
 topology_host_policies: >-
   {{ topology_host_scaling | freehold.platform.host_policies(topology_services, groups, 'app')
      + topology_replica_scaling | freehold.platform.host_policies(topology_services, groups, 'postgres') }}

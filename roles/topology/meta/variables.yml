@@ -427,14 +427,14 @@ argument_specs:
           Autoscaling policy for the number of app hosts. C(freehold autoscale) adds and removes the hosts.
           If empty, the number changes only with C(-e app_hosts=NUMBER) of ansible/scale.yml.
         type: dict
-        options:
+        options: &host_policy
           min:
             description: >-
-              Minimum number of app hosts, at least those in the inventory. A policy must have C(min), C(max) and
-              C(metrics).
+              Minimum number of app hosts, at least those in the inventory, or of read replicas, without the data hosts.
+              A policy must have C(min), C(max) and C(metrics).
             type: int
           max:
-            description: Maximum number of app hosts.
+            description: Maximum number of app hosts, or of read replicas, which is at most 3.
             type: int
           metrics:
             description: >-
@@ -444,17 +444,19 @@ argument_specs:
             options:
               name:
                 description: >-
-                  C(replicas), the mean number of replicas on a host, of services with C(scaling); C(cpu), the mean
-                  share of its cores that a host uses; or a name of your own with a C(query).
+                  C(cpu), the mean share of its cores that a host uses, or a name of your own with a C(query). App hosts
+                  also have C(replicas), the mean number of replicas on a host, of services with C(scaling). Read
+                  replicas also have C(queries), the queries a second that standbys and read replicas answer, divided by
+                  the number of all PostgreSQL hosts.
                 type: str
                 required: true
               target:
                 description: >-
                   Value to keep. For C(replicas), how many fit on a host. The number of hosts becomes the current number
-                  times value / target, rounded up.
+                  times value / target, rounded up. For read replicas, the data hosts count too.
                 type: float
                 required: true
-              query: &host_query
+              query:
                 description: PromQL query that returns one value without labels.
                 type: str
                 default: ''
@@ -483,42 +485,7 @@ argument_specs:
           removes them. This works only in the lab. If empty, the number changes only with C(-e
           postgres_replicas=NUMBER) of ansible/scale.yml.
         type: dict
-        options:
-          min:
-            description: >-
-              Minimum number of read replicas, without the data hosts. A policy must have C(min), C(max) and C(metrics).
-            type: int
-          max:
-            description: Maximum number of read replicas, at most 3.
-            type: int
-          metrics:
-            description: >-
-              Metrics that the number follows. If there are several, the one that needs the most hosts decides.
-            type: list
-            elements: dict
-            options:
-              name:
-                description: >-
-                  C(cpu), the mean share of its cores that a host of PostgreSQL uses; C(queries), the queries a second
-                  that standbys and read replicas answer, divided by the number of all PostgreSQL hosts; or a name of
-                  your own with a C(query).
-                type: str
-                required: true
-              target:
-                description: >-
-                  Value to keep. The number of PostgreSQL hosts, including the data hosts, becomes the current number
-                  times value / target, rounded up.
-                type: float
-                required: true
-              query: *host_query
-          up:
-            description: How fast read replicas are added.
-            type: dict
-            options: *host_behaviour
-          down:
-            description: How fast read replicas are removed.
-            type: dict
-            options: *host_behaviour
+        options: *host_policy
       topology_host_policies:
         description: >-
           The policies of C(topology_host_scaling) and C(topology_replica_scaling) with all keys, for roles to read. The

@@ -247,9 +247,7 @@ __valkey_rules:
       {{ __valkey_wanted_mb }} MB,
       more than half of its {{ __valkey_host_memory_mb }} MB. Lower them or raise memory_mb.
   - that: __valkey_empty_passwords | length == 0
-    msg: >-
-      {{ __valkey_empty_passwords | join(' and ') }} is empty. In the lab `freehold up` generates it; elsewhere set it
-      in inventories/NAME/group_vars/all/vault.yml.
+    msg: "{{ __valkey_empty_passwords | join(' and ') }} is empty. {{ __topology_secret_advice }}"
   - that: valkey_users | rejectattr('password') | length == 0
     msg: >-
       valkey_users: no password for {{ valkey_users | rejectattr('password') | map(attribute='name') | join(', ') }}. In
