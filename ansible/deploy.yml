@@ -120,11 +120,12 @@
 
 - name: Prepare the hosts while the previous image answers requests
   hosts: deploy_targets
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  gather_facts: false
-  any_errors_fatal: true
+  <<: &play
+    strategy: freehold.platform.freehold
+    force_handlers: true
+    become: true
+    any_errors_fatal: true
+    gather_facts: false
   tasks:
     - name: Pull the image and run the migrations
       ansible.builtin.include_role:
@@ -153,11 +154,7 @@
 
 - name: Take the canary host out of the load balancers
   hosts: deploy_canary_edges
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  gather_facts: false
-  any_errors_fatal: true
+  <<: *play
   tasks:
     - name: Send all requests to the other hosts
       ansible.builtin.include_role:
@@ -170,11 +167,7 @@
 
 - name: Deploy the image to the canary host
   hosts: deploy_canary
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  gather_facts: false
-  any_errors_fatal: true
+  <<: *play
   tasks:
     - name: Deploy to this host
       vars:
@@ -194,11 +187,7 @@
 
 - name: Send the canary host a growing share of the requests
   hosts: deploy_canary_edges
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  gather_facts: false
-  any_errors_fatal: true
+  <<: *play
   tasks:
     - name: Compare the canary host with the others
       when: not ansible_check_mode and hostvars[__haproxy_canary_host].__deploy_refused is undefined
@@ -217,11 +206,7 @@
 
 - name: Evaluate the canary host
   hosts: deploy_canary
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  gather_facts: false
-  any_errors_fatal: true
+  <<: *play
   vars:
     __deploy_edges: "{{ groups['deploy_canary_edges'] | map('extract', hostvars) }}"
     __deploy_shares: "{{ __deploy_edges | map(attribute='__haproxy_canary') | map(attribute='results') | flatten }}"
@@ -250,11 +235,7 @@
 
 - name: Send all hosts equal shares of the requests
   hosts: deploy_canary_edges
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  gather_facts: false
-  any_errors_fatal: true
+  <<: *play
   vars:
     __deploy_host: "{{ groups['deploy_canary'] | first }}"
     __deploy_reason: "{{ hostvars[__deploy_host].__deploy_verdict | default('') }}"
@@ -273,12 +254,8 @@
 
 - name: Replace the image, one host at a time
   hosts: deploy_targets
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  gather_facts: false
+  <<: *play
   serial: 1
-  any_errors_fatal: true
   tasks:
     - name: Deploy to this host
       vars:
@@ -308,11 +285,7 @@
 
 - name: Record the deployed image
   hosts: deploy_targets
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  gather_facts: false
-  any_errors_fatal: true
+  <<: *play
   tasks:
     - name: Write the record
       ansible.builtin.include_role:

@@ -1,6 +1,6 @@
 ---
-# Reads from etcd which images each service ran, since when, and who changed them. `make history` prints this as a
-# table.
+# Reads from etcd which images each service ran, since when, and who changed them. `freehold history` prints this as
+# a table.
 - name: Read the history of the services
   hosts: app
   become: true

@@ -6,10 +6,11 @@
 
 - name: Install Podman on the new hosts
   hosts: scale_arriving
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  gather_facts: false
+  <<: &play
+    strategy: freehold.platform.freehold
+    force_handlers: true
+    become: true
+    gather_facts: false
   any_errors_fatal: true
   roles:
     - role: podman
@@ -21,10 +22,7 @@
 
 - name: Start the services on the new app hosts
   hosts: scale_arriving
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  gather_facts: false
+  <<: *play
   any_errors_fatal: true
   roles:
     - role: host_proxy
@@ -32,10 +30,7 @@
 
 - name: Update the list of app hosts on the edge hosts
   hosts: edge:&scale_staying
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  gather_facts: false
+  <<: *play
   max_fail_percentage: 0
   tasks:
     - name: Configure HAProxy
@@ -45,10 +40,7 @@
 
 - name: Distribute the replicas of services over the app hosts
   hosts: app:&scale_staying
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  gather_facts: false
+  <<: *play
   max_fail_percentage: 0
   tasks:
     - name: Update the existing app hosts
@@ -59,10 +51,7 @@
 # This can come last: until then the journal keeps the logs.
 - name: Configure metrics and logs on the new hosts
   hosts: scale_arriving
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  gather_facts: false
+  <<: *play
   any_errors_fatal: true
   roles:
     - role: node_exporter
@@ -71,10 +60,7 @@
 # Hosts that no longer respond are removed as well.
 - name: Stop the services on departing app hosts
   hosts: scale_leaving
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  gather_facts: false
+  <<: *play
   ignore_unreachable: true
   tasks:
     - name: Stop all services, each after its last request

@@ -4,11 +4,12 @@
 # scale_arriving, scale_leaving or scale_staying. With --check, these groups are empty.
 - name: Check this controller before it configures the edge, Prometheus and new hosts
   hosts: all
-  strategy: freehold.platform.freehold
-  force_handlers: true
+  <<: &play
+    strategy: freehold.platform.freehold
+    force_handlers: true
+    any_errors_fatal: true
+    gather_facts: false
   become: true
-  gather_facts: false
-  any_errors_fatal: true
   roles:
     - role: topology
   tasks:
@@ -18,10 +19,7 @@
 
 - name: Record the number of hosts
   hosts: all
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  gather_facts: false
-  any_errors_fatal: true
+  <<: *play
   vars:
     __scale_home: >-
       {{ {'replica': 'postgres', 'shard': 'valkey', 'broker': 'rabbitmq'}[scale_tier] | default('all') }}
@@ -56,7 +54,7 @@
       when: not ansible_check_mode
       run_once: true  # noqa: run-once[task]
 
-# One reachable host is enough. `make autoscale`, which follows this record, does not write it.
+# One reachable host is enough. `freehold autoscale`, which follows this record, does not write it.
 - name: Give the autoscaler the new number of hosts
   hosts: autoscaler
   strategy: freehold.platform.freehold
@@ -82,10 +80,7 @@
 
 - name: Group hosts by scaling action
   hosts: all
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  gather_facts: false
-  any_errors_fatal: true
+  <<: *play
   vars:
     # Hosts of other tiers wait for their own run: a host that is stuck there must not block a new app host.
     __scale_waits: >-
@@ -102,10 +97,7 @@
 
 - name: Create the new hosts
   hosts: scale_arriving
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  gather_facts: false
-  any_errors_fatal: true
+  <<: *play
   tasks:
     - name: Create the host
       ansible.builtin.include_role:
@@ -119,10 +111,7 @@
 
 - name: Prepare the roles
   hosts: scale_active
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  gather_facts: false
-  any_errors_fatal: true
+  <<: *play
   tasks:
     - name: Compute the variables that all roles share
       ansible.builtin.include_role:

@@ -8,10 +8,11 @@
 # PgBouncer read a file that the role node_exporter writes.
 - name: Start the new PostgreSQL replicas
   hosts: scale_arriving
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  gather_facts: false
+  <<: &play
+    strategy: freehold.platform.freehold
+    force_handlers: true
+    become: true
+    gather_facts: false
   serial: 1
   any_errors_fatal: true
   roles:
@@ -21,10 +22,7 @@
 
 - name: Update the list of PostgreSQL replicas in the host proxies
   hosts: app:&scale_staying
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  gather_facts: false
+  <<: *play
   max_fail_percentage: 0
   tasks:
     - name: Configure the host proxy
@@ -35,10 +33,7 @@
 # This can come last: until then the journal keeps the logs.
 - name: Configure logs on the new hosts
   hosts: scale_arriving
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  gather_facts: false
+  <<: *play
   any_errors_fatal: true
   roles:
     - role: syslog_ng
@@ -46,10 +41,7 @@
 # The host proxies send no more queries here. PgBouncer closes each connection after its query.
 - name: Stop PostgreSQL on departing replicas
   hosts: scale_leaving
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  gather_facts: false
+  <<: *play
   ignore_unreachable: true
   tasks:
     - name: Stop the database after its last query

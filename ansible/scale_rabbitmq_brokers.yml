@@ -7,9 +7,10 @@
 # One at a time: each broker leaves all queues before the next. The next play removes brokers that no longer respond.
 - name: Remove departing brokers from the RabbitMQ cluster
   hosts: scale_leaving
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
+  <<: &play
+    strategy: freehold.platform.freehold
+    force_handlers: true
+    become: true
   gather_facts: false
   serial: 1
   # any_errors_fatal would also end the run at an unreachable host.
@@ -24,9 +25,7 @@
 # Brokers find each other by host name.
 - name: Update the RabbitMQ cluster and the members of its queues
   hosts: rabbitmq:&scale_active
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
+  <<: *play
   gather_facts: true
   gather_subset: ["!all", "!min", distribution, dns, hardware, platform, virtual]
   any_errors_fatal: true
@@ -48,9 +47,7 @@
 
 - name: Restart brokers where settings have changed, one host at a time
   hosts: roll_rabbitmq
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
+  <<: *play
   gather_facts: false
   serial: 1
   any_errors_fatal: true
@@ -63,9 +60,7 @@
 # This can come last: until then the journal keeps the logs.
 - name: Configure logs on the new hosts
   hosts: scale_arriving
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
+  <<: *play
   gather_facts: false
   any_errors_fatal: true
   roles:

@@ -50,22 +50,19 @@
 
 - name: Configure etcd
   hosts: etcd
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: &play
+    strategy: freehold.platform.freehold
+    force_handlers: true
+    become: true
+    any_errors_fatal: true
+    gather_facts: false
   roles:
     - role: etcd
 
 - name: Restart changed etcd members, one at a time
   hosts: roll_etcd
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
+  <<: *play
   serial: 1
-  any_errors_fatal: true
-  gather_facts: false
   tags: [always]
   tasks:
     - name: Restart this member and wait until it is back
@@ -75,21 +72,13 @@
 
 - name: Configure the buckets
   hosts: postgres
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: *play
   roles:
     - role: swift
 
 - name: Configure the backups
   hosts: [postgres, registry]
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: *play
   pre_tasks:
     # This role and the next would otherwise use a folder that does not have the data.
     - name: Check that the databases have the inventory's version of PostgreSQL
@@ -102,11 +91,7 @@
 
 - name: Restore the databases after a disaster
   hosts: "{{ ['postgres', 'registry'] if recover | default(false) | bool else '!all' }}"
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: *play
   tasks:
     - name: Restore them from the off-site storage
       ansible.builtin.include_role:
@@ -116,33 +101,21 @@
 # Before PostgreSQL, because it holds the logins during a switchover.
 - name: Configure the host proxy on the ops hosts
   hosts: [identity, registry, jaeger, loki, grafana, autoscaler]
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: *play
   roles:
     - role: host_proxy
 
 - name: Configure PostgreSQL and PgBouncer
   hosts: postgres
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: *play
   roles:
     - role: patroni
     - role: pgbouncer
 
 - name: Restart changed databases, one at a time, the primary last
   hosts: [roll_patroni_replica, roll_patroni_primary]
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
+  <<: *play
   serial: 1
-  any_errors_fatal: true
-  gather_facts: false
   tags: [always]
   tasks:
     - name: Move the primary away from this host
@@ -157,22 +130,14 @@
 # Keycloak finishes its start while the next plays run.
 - name: Configure Keycloak
   hosts: identity
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: *play
   roles:
     - role: keycloak
 
 - name: Restart changed Keycloak servers, one at a time
   hosts: roll_keycloak
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
+  <<: *play
   serial: 1
-  any_errors_fatal: true
-  gather_facts: false
   tags: [always]
   tasks:
     - name: Restart this server and wait until it is back
@@ -182,12 +147,8 @@
 
 - name: Configure OpenBao, one host at a time
   hosts: identity
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
+  <<: *play
   serial: 1
-  any_errors_fatal: true
-  gather_facts: false
   tasks:
     - name: Run OpenBao while a service needs encryption
       ansible.builtin.include_role:
@@ -196,44 +157,28 @@
 
 - name: Configure Jaeger
   hosts: jaeger
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: *play
   roles:
     - role: jaeger
 
 - name: Configure VictoriaLogs
   hosts: loki
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: *play
   roles:
     - role: victorialogs
     - role: oauth2_proxy
 
 - name: Configure Valkey
   hosts: valkey
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: *play
   roles:
     - role: valkey
       when: "'valkey' not in topology_idle_stores"
 
 - name: Restart changed Valkey instances, one host at a time
   hosts: roll_valkey
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
+  <<: *play
   serial: 1
-  any_errors_fatal: true
-  gather_facts: false
   tags: [always]
   tasks:
     - name: Restart this host's instances and wait until they are back
@@ -243,23 +188,15 @@
 
 - name: Configure RabbitMQ
   hosts: rabbitmq
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: *play
   roles:
     - role: rabbitmq
       when: "'rabbitmq' not in topology_idle_stores"
 
 - name: Restart changed brokers, one at a time
   hosts: roll_rabbitmq
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
+  <<: *play
   serial: 1
-  any_errors_fatal: true
-  gather_facts: false
   tags: [always]
   tasks:
     - name: Restart this broker and wait until it is back
@@ -269,21 +206,13 @@
 
 - name: Configure the image registry
   hosts: registry
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: *play
   roles:
     - role: registry
 
 - name: Restore the other data after a disaster
   hosts: "{{ ['postgres', 'registry'] if recover | default(false) | bool else '!all' }}"
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: *play
   tasks:
     - name: Restore it from the off-site storage
       ansible.builtin.include_role:
@@ -292,11 +221,7 @@
 
 - name: Configure users and clients in Keycloak
   hosts: identity
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: *play
   tasks:
     - name: Configure the realm
       ansible.builtin.import_role:
@@ -305,42 +230,26 @@
 
 - name: Configure Podman
   hosts: app
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: *play
   roles:
     - role: podman
 
 - name: Configure the host proxy on the remaining app hosts
   hosts: [app, "!identity", "!registry", "!jaeger", "!loki", "!grafana", "!autoscaler"]
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: *play
   roles:
     - role: host_proxy
 
 - name: Start the services on the app hosts
   hosts: app
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: *play
   roles:
     - role: service
 
 - name: Replace replicas that run with outdated settings or secrets, one host at a time
   hosts: roll_service
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
+  <<: *play
   serial: 1
-  any_errors_fatal: true
-  gather_facts: false
   tags: [always]
   tasks:
     - name: Replace this host's replicas, each after its last request
@@ -350,11 +259,7 @@
 
 - name: Configure HAProxy and keepalived on the edge hosts
   hosts: edge
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: *play
   pre_tasks:
     - name: Run the optional components that the inventory uses, or has used
       ansible.builtin.include_role:
@@ -375,11 +280,7 @@
 
 - name: Stop the WAF if no service has one any more
   hosts: "{{ groups['unused_waf'] | default('!all') }}"
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: *play
   tasks:
     - name: Stop it
       ansible.builtin.include_role:
@@ -388,11 +289,7 @@
 
 - name: Stop the cache if no service uses it any more
   hosts: "{{ groups['unused_edge_cache'] | default('!all') }}"
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: *play
   tasks:
     - name: Stop it
       ansible.builtin.include_role:
@@ -401,51 +298,31 @@
 
 - name: Configure Alertmanager
   hosts: alertmanager
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: *play
   roles:
     - role: alertmanager
 
 - name: Configure Prometheus
   hosts: prometheus
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: *play
   roles:
     - role: prometheus
 
 - name: Configure the autoscaler
   hosts: autoscaler
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: *play
   roles:
     - role: autoscaler
 
 - name: Configure Grafana
   hosts: grafana
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: *play
   roles:
     - role: grafana
 
 - name: Start the backups
   hosts: [postgres, registry]
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: *play
   tasks:
     - name: Prepare the places and start the timers
       ansible.builtin.import_role:
@@ -454,11 +331,7 @@
 
 - name: Finish the run
   hosts: all
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  any_errors_fatal: true
-  gather_facts: false
+  <<: *play
   tags: [always]
   tasks:
     # The result replaces the settings of the notes, so playbooks that follow keep none.

@@ -14,11 +14,12 @@
 
 - name: Find out what waits
   hosts: all
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  gather_facts: false
-  any_errors_fatal: true
+  <<: &play
+    strategy: freehold.platform.freehold
+    force_handlers: true
+    become: true
+    any_errors_fatal: true
+    gather_facts: false
   roles:
     - role: topology
   tasks:
@@ -92,22 +93,14 @@
 
 - name: Complete an interrupted update
   hosts: update_unfinished
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  gather_facts: false
-  any_errors_fatal: true
+  <<: *play
   tasks:
     - name: Bring the host back
       ansible.builtin.import_tasks: tasks/resume.yml
 
 - name: Check all hosts before the first one stops
   hosts: "{{ 'all' if groups['update_due'] | default([]) else 'update_due' }}"
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  gather_facts: false
-  any_errors_fatal: true
+  <<: *play
   roles:
     - role: topology
   tasks:
@@ -130,11 +123,7 @@
 
 - name: Update one host at a time
   hosts: [update_first, update_vip, update_primary]
-  strategy: freehold.platform.freehold
-  force_handlers: true
-  become: true
-  gather_facts: false
-  any_errors_fatal: true
+  <<: *play
   serial: 1
   roles:
     - role: topology

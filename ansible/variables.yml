@@ -1,6 +1,6 @@
 ---
-# Prints variables of hosts for commands such as `make status`, including the defaults that all roles share. Connects to
-# no host.
+# Prints variables of hosts for commands such as `freehold status`, including the defaults that all roles share.
+# Connects to no host.
 - name: Print variables
   hosts: "{{ asked_hosts | default('all') }}"
   gather_facts: false
