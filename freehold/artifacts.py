@@ -37,6 +37,7 @@ from typing import NamedTuple
 import yaml
 
 from freehold import paths
+from freehold.files import link as link_file
 from freehold.locks import locked
 
 CONNECT_SECONDS = 20
@@ -111,11 +112,12 @@ def fetch(artifact: Artifact) -> Path:
         ArtifactError: no source gives it.
     """
     kept = paths.cache_folder() / "artifacts" / artifact.sha256[:16] / artifact.file
+    note = kept.with_name(f"{kept.name}.sha256")
     with locked(paths.cache_folder() / "locks" / f"artifact-{artifact.name}"):
-        noted, _, archive = _noted(kept).partition(" ")
-        is_whole = kept.exists() and _sha256(kept) in (artifact.sha256, noted)
+        noted, _, archive = (note.read_text() if note.exists() else "").strip().partition(" ")
+        is_intact = kept.exists() and _sha256(kept) in (artifact.sha256, noted)
         # Other projects share the cache, and may have taken another archive.
-        if is_whole and (not archive or _archive_sums(artifact) <= {archive}):
+        if is_intact and (not archive or _archive_sums(artifact) <= {archive}):
             _record(artifact, archive)
             return kept
         kept.parent.mkdir(parents=True, exist_ok=True)
@@ -130,7 +132,7 @@ def fetch(artifact: Artifact) -> Path:
                     refused |= isinstance(error, ChecksumError)
                 else:
                     # A build differs from the vendor's binary of the same source, so its own checksum is recorded here.
-                    _note(kept).write_text(f"{_sha256(path)} {archive}".strip() + "\n")
+                    note.write_text(f"{_sha256(path)} {archive}".strip() + "\n")
                     _record(artifact, archive)
                     return path.replace(kept)
     raise (ChecksumError if refused else ArtifactError)(
@@ -145,14 +147,6 @@ def fetch(artifact: Artifact) -> Path:
             ]
         )
     )
-
-
-def _note(kept: Path) -> Path:
-    return kept.with_name(f"{kept.name}.sha256")
-
-
-def _noted(kept: Path) -> str:
-    return _note(kept).read_text().strip() if _note(kept).exists() else ""
 
 
 def _archive_name(artifact: Artifact) -> str:
@@ -216,22 +210,16 @@ def _from_user(given: str, artifact: Artifact, path: Path) -> str | None:
         else:
             shutil.copyfile(Path(given, name), to)
 
-    compressed = path.with_name(f"{path.name}.xz")
     failures: list[str] = []
-    try:
-        get(path.name, path)
-    except OSError as error:
-        failures.append(str(error))
-    else:
-        _verify(path, artifact.sha256)
-        return None
-    try:
-        get(compressed.name, compressed)
-    except OSError as error:
-        failures.append(str(error))
-    else:
-        with lzma.open(compressed) as packed, path.open("wb") as file:
-            shutil.copyfileobj(packed, file, _CHUNK)
+    for file in (path, path.with_name(f"{path.name}.xz")):
+        try:
+            get(file.name, file)
+        except OSError as error:
+            failures.append(str(error))
+            continue
+        if file != path:
+            with lzma.open(file) as packed, path.open("wb") as unpacked:
+                shutil.copyfileobj(packed, unpacked, _CHUNK)
         _verify(path, artifact.sha256)
         return None
     if not artifact.release_member:
@@ -347,7 +335,7 @@ def link(folder: Path) -> list[str]:
             continue
         print(f"{artifact.file}: fetching", flush=True)
         try:
-            found = obtain(name)
+            found = fetch(artifact)
         except ArtifactError as error:
             if not artifact.optional:
                 raise
@@ -359,10 +347,7 @@ def link(folder: Path) -> list[str]:
                 "see docs/how-to/logs-and-traces.md#install-victorialogs-jaeger-and-grafana"
             )
             continue
-        temporary = folder / f"{name}.new"
-        temporary.unlink(missing_ok=True)
-        temporary.symlink_to(found)
-        temporary.replace(folder / artifact.file)
+        link_file(folder / artifact.file, found)
         names.append(f"{name} {artifact.version}")
     (folder / "skipped.json").write_text(json.dumps(skipped, indent=2) + "\n")
     return names

@@ -92,10 +92,10 @@ def run(command: click.Command, program: str | None = None) -> int:
     try:
         return command.main(prog_name=program, complete_var=COMPLETION, standalone_mode=False) or 0
     except click.ClickException as error:
-        notes.print(_describe(error), markup=False)
+        notes.print(_describe(error))
         return MISUSED
     except UserError as error:
-        notes.print(str(error), markup=False)
+        notes.print(str(error))
         return error.status
     except click.Abort:
         notes.print("Interrupted. Run the same command again to continue.")

@@ -11,7 +11,7 @@ from typing import Any
 
 import yaml
 
-from freehold import paths
+from freehold import files, paths
 from freehold.controller import secrets
 from freehold.errors import UserError
 
@@ -86,19 +86,12 @@ def changed(
     owned = read(file, OWNERS) | ({project: asdict(owner)} if owner else {})
     text = yaml.serialize(root, allow_unicode=True, width=1000)
     text += secrets.as_yaml({NAMES: read(file, NAMES) | names, OWNERS: owned})
-    _write(file, (HEAD + text).encode())
+    files.replace(file, HEAD + text)
     try:
         yield
     except BaseException:
         if before is None:
             file.unlink()
         else:
-            _write(file, before)
+            files.replace(file, before)
         raise
-
-
-def _write(file: Path, content: bytes) -> None:
-    file.parent.mkdir(parents=True, exist_ok=True)
-    temporary = file.with_name(f".{file.name}.new")  # Ansible skips hidden files
-    temporary.write_bytes(content)
-    temporary.replace(file)

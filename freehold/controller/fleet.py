@@ -10,12 +10,14 @@ from __future__ import annotations
 import ipaddress
 import json
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass, replace
 from itertools import count as numbers
 from pathlib import Path
 from typing import Any
 
+from freehold import files
+from freehold.errors import UserError
 from freehold.locks import locked
 
 # An arriving host is not configured yet. A leaving host is no longer used, but may be kept if more hosts are needed. A
@@ -24,7 +26,7 @@ ARRIVING, PRESENT, LEAVING, LOST = "arriving", "present", "leaving", "lost"
 GOING = (LEAVING, LOST)
 
 
-class FleetError(Exception):
+class FleetError(UserError):
     """The requested hosts are not possible; the message tells the user why."""
 
 
@@ -121,10 +123,7 @@ class Fleet:
 
     def hosts(self) -> dict[str, list[FleetHost]]:
         """Return the added hosts by tier."""
-        if not self.file.exists():
-            return {}
-        found = json.loads(self.file.read_text(encoding="utf-8"))
-        return {tier: [FleetHost(**host) for host in hosts] for tier, hosts in found.items()}
+        return {tier: [FleetHost(**host) for host in hosts] for tier, hosts in files.read_json(self.file).items()}
 
     def resize(self, wanted: int, place: Place, *, dry: bool = False) -> tuple[list[FleetHost], list[FleetHost]]:
         """Record the wanted number of hosts. Return the hosts before and after the change.
@@ -144,25 +143,22 @@ class Fleet:
     def lose(self, tier: str, names: Iterable[str]) -> bool:
         """Record that hosts are dead, so that the next `resize` replaces them; return whether this was not known."""
         lost = set(names)
-        with locked(self._lock):
-            known = self.hosts()
-            before = known.get(tier, [])
-            after = [replace(host, state=LOST) if host.name in lost else host for host in before]
-            self._write(known | {tier: after})
-        return before != after
+        return self._change(tier, lambda host: replace(host, state=LOST) if host.name in lost else host)
 
     def settle(self, tier: str, name: str) -> bool:
         """Record that a new host is ready, or that a leaving one is removed. Return whether that changed the record."""
+
+        def settled(host: FleetHost) -> FleetHost | None:
+            return host if host.name != name else None if host.state in GOING else replace(host, state=PRESENT)
+
+        return self._change(tier, settled)
+
+    def _change(self, tier: str, change: Callable[[FleetHost], FleetHost | None]) -> bool:
         with locked(self._lock):
             known = self.hosts()
-            before = known.get(tier, [])
-            after = [
-                replace(host, state=PRESENT) if host.name == name else host
-                for host in before
-                if host.name != name or host.state not in GOING
-            ]
+            after = list(filter(None, map(change, known.get(tier, []))))
             self._write(known | {tier: after})
-        return before != after
+        return known.get(tier, []) != after
 
     def into(self, inventory: Any) -> None:  # noqa: ANN401
         """Add the hosts to an Ansible inventory.
@@ -188,8 +184,5 @@ class Fleet:
             tier: [asdict(host) for host in sorted(found, key=lambda host: host.name)] for tier, found in hosts.items()
         }
         text = json.dumps({tier: found for tier, found in kept.items() if found}, indent=2) + "\n"
-        if self.file.exists() and self.file.read_text(encoding="utf-8") == text:
-            return
-        temporary = self.file.with_suffix(".new")
-        temporary.write_text(text, encoding="utf-8")
-        temporary.replace(self.file)
+        if not self.file.exists() or self.file.read_text(encoding="utf-8") != text:
+            files.replace(self.file, text)

@@ -13,7 +13,7 @@ ARGUMENTS = frozenset({"action", "host", "image", "secret", "service"})
 
 
 def hint(command: str, /, **values: str | bool) -> str:
-    """Return a command to type next, such as `make logs SERVICE=keycloak`. The value of a flag is True.
+    """Return a command to type next, such as `freehold logs keycloak`. The value of a flag is True.
 
     Empty values and the default inventory are left out.
     """

@@ -6,7 +6,7 @@ import json
 import locale
 import os
 import subprocess
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -65,6 +65,11 @@ def playbook(name: str) -> str:
     return f"ansible/{name}.yml" if paths.project() == paths.HOME else f"freehold.platform.{name}"
 
 
+def extra_variables(values: Mapping[str, object] | None) -> tuple[str, ...]:
+    """Return the arguments that give a playbook these variables. Other users can see them, so they are no secrets."""
+    return ("-e", json.dumps(values)) if values else ()
+
+
 def run(
     name: str, inventory: str, phase: Phase, log: Path, *arguments: str, env: dict[str, str] | None = None
 ) -> dict[str, HostRecap]:
@@ -94,29 +99,27 @@ def play(inventory: str, name: str, *, variables: Mapping[str, object] | None = 
     """Run a playbook as a phase of its own, and return its recap by host."""
     is_lab = inventory == state_folders.LAB_INVENTORY
     folder = Lab(lab_name()).state if is_lab else paths.project() / ".state" / inventory
-    more = ("-e", json.dumps(variables)) if variables else ()
     with phase(name) as current:
-        return run(name, inventory, current, folder / "log" / f"{name}.log", *more)
+        return run(name, inventory, current, folder / "log" / f"{name}.log", *extra_variables(variables))
 
 
-def ask(inventory: str, hosts: str, module: str, arguments: str, *, become: bool = True) -> dict[str, dict[str, Any]]:
+def ask(inventory: str, hosts: str, module: str, arguments: str) -> dict[str, dict[str, Any]]:
     """Return the result of a module on each host, including hosts that fail or cannot be reached.
 
     Raises InventoryError where the inventory cannot be read or has no such host.
     """
-    become_or_not = ["--become"] if become else []
-    return _answers(inventory, hosts, ["ansible", hosts, "-m", module, "-a", arguments, *become_or_not])
+    return _answers(f"inventories/{inventory}", hosts, ["ansible", hosts, "-m", module, "-a", arguments, "--become"])
 
 
 def ask_servers(hosts: list[str], user: str, module: str, arguments: str) -> dict[str, dict[str, Any]]:
     """Return what a module answers on servers that no inventory describes."""
     command = ["ansible", "all", "-u", user, "--become", "-m", module, "-a", arguments]
-    return _answers_of(",".join([*hosts, ""]), "all", command)
+    return _answers(",".join([*hosts, ""]), "all", command)
 
 
 def answer_of_server(host: str, user: str, name: str, *arguments: str) -> dict[str, Any]:
     """Return what the last task of a playbook returned on such a server, or the task that failed."""
-    return _answers_of(f"{host},", "all", ["ansible-playbook", "-u", user, *arguments, playbook(name)])[host]
+    return _answers(f"{host},", "all", ["ansible-playbook", "-u", user, *arguments, playbook(name)])[host]
 
 
 def variables(
@@ -128,12 +131,17 @@ def variables(
 
     Raises InventoryError if the inventory cannot be read, has no such host, or has a variable that cannot be evaluated.
     """
-    asked = json.dumps({**(given or {}), "asked_hosts": hosts, "asked_names": names})
-    answers = _answers(inventory, hosts, ["ansible-playbook", "-e", asked, playbook("variables")])
-    for host, answer in answers.items():
+    asked = extra_variables({**(given or {}), "asked_hosts": hosts, "asked_names": names})
+    found = answers(inventory, hosts, "variables", *asked)
+    for host, answer in found.items():
         if answer.get("failed"):
             raise InventoryError(f"inventories/{inventory}, {host}: {answer['msg']}")
-    return {host: answer["msg"] for host, answer in answers.items()}
+    return {host: answer["msg"] for host, answer in found.items()}
+
+
+def first(inventory: str, hosts: str, *names: str, given: Mapping[str, object] | None = None) -> dict[str, Any]:
+    """Return the `variables` of the first of these hosts."""
+    return next(iter(variables(inventory, hosts, *names, given=given).values()))
 
 
 def state_folder(inventory: str) -> Path:
@@ -143,24 +151,27 @@ def state_folder(inventory: str) -> Path:
     """
     if file := secrets.file(inventory):
         return file.parent
-    found = next(iter(variables(inventory, "all", "topology_state_dir").values()))
-    if not found["topology_state_dir"]:
+    if not (folder := first(inventory, "all", "topology_state_dir")["topology_state_dir"]):
         raise InventoryError(
             f"inventories/{inventory}: topology_state_dir is empty. "
             "Set it in group_vars/all, as inventories/example does."
         )
-    return Path(os.path.normpath(found["topology_state_dir"]))
+    return Path(os.path.normpath(folder))
 
 
 def services(inventory: str) -> dict[str, dict[str, Any]]:
     """Return the entries of the services with all their keys, by name."""
-    listed = next(iter(variables(inventory, "all[0]", "topology_services").values()))["topology_services"]
-    return {one["name"]: one for one in listed}
+    return {one["name"]: one for one in first(inventory, "all[0]", "topology_services")["topology_services"]}
 
 
 def service(inventory: str, name: str) -> dict[str, Any]:
     """Return the entry of a service that the user named."""
-    if name not in (known := services(inventory)):
+    return pick(services(inventory).values(), name)
+
+
+def pick(entries: Iterable[dict[str, Any]], name: str) -> dict[str, Any]:
+    """Return the entry of `topology_services` that the user named."""
+    if name not in (known := {one["name"]: one for one in entries}):
         raise WrongValueError("service", f"must be one of {', '.join(known)} (it is {name})")
     return known[name]
 
@@ -170,22 +181,16 @@ def answers(inventory: str, hosts: str, name: str, *arguments: str) -> dict[str,
 
     `hosts` must be the hosts of the playbook. Raises InventoryError if the inventory cannot be read or lacks them.
     """
-    return _answers(inventory, hosts, ["ansible-playbook", *arguments, playbook(name)])
+    return _answers(f"inventories/{inventory}", hosts, ["ansible-playbook", *arguments, playbook(name)])
 
 
 def log_ins(inventory: str, hosts: str) -> dict[str, list[str]]:
     """Return for each host the command that logs in to it, as Ansible does; the last word is the address."""
-    found = variables(inventory, hosts, *ssh.VARIABLES)
-    return {host: ssh.log_in(host, found[host]) for host in sorted(found)}
+    return ssh.log_ins(variables(inventory, hosts, *ssh.VARIABLES))
 
 
-def _answers(inventory: str, hosts: str, command: list[str]) -> dict[str, dict[str, Any]]:
-    """Return the result of the last task of an Ansible command, for each host of an inventory."""
-    return _answers_of(f"inventories/{inventory}", hosts, command)
-
-
-def _answers_of(source: str, hosts: str, command: list[str]) -> dict[str, dict[str, Any]]:
-    """Return the same for an inventory's folder, or for addresses that end with a comma."""
+def _answers(source: str, hosts: str, command: list[str]) -> dict[str, dict[str, Any]]:
+    """Return the result of the last task on each host of an inventory's folder, or of addresses that end in a comma."""
     env = environment(ANSIBLE_STDOUT_CALLBACK="ansible.posix.json", ANSIBLE_LOAD_CALLBACK_PLUGINS="1")
     for name in ("ANSIBLE_CALLBACKS_ENABLED", "ANSIBLE_DEBUG", "ANSIBLE_VERBOSITY"):
         env.pop(name, None)  # their lines would be mixed into the JSON

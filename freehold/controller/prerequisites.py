@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import os
+import platform
 import shutil
 import tempfile
 import threading
-from collections.abc import Iterable
 from pathlib import Path
 
 from freehold import paths
@@ -53,13 +53,9 @@ LAB = {
 VM = {**IMAGE, "mkfs.ext4": "e2fsprogs", "qemu-system-x86_64": "qemu-system-x86"}
 
 
-class MissingPrerequisitesError(UserError):
-    """Programs are missing and this module does not know how to install them here."""
-
-
-# The distribution's own upgrades may be at it, or the tests of another checkout.
+# The distribution's own upgrades may hold apt's lock, or the tests of another checkout.
 PATIENCE = ("-o", "DPkg::Lock::Timeout=300")
-# Tiers that run beside one another may both need something, and Debian's package manager takes one at a time.
+# Tiers of tests that run at the same time may both need something, but apt runs only once at a time.
 _ALONE = threading.Lock()
 
 
@@ -76,73 +72,64 @@ def missing(needed: dict[str, str]) -> dict[str, str]:
 def ensure(needed: dict[str, str], phase: Phase, log: Path) -> list[str]:
     """Install what is missing and return the packages that were installed.
 
-    Raises MissingPrerequisitesError where the system is neither Debian nor Ubuntu.
+    Raises UserError where the system is neither Debian nor Ubuntu.
     """
     with _ALONE:
-        return _ensure(needed, phase, log)
-
-
-def _ensure(needed: dict[str, str], phase: Phase, log: Path) -> list[str]:
-    absent = missing(needed)
-    if not absent:
-        return []
-    packages = sorted(set(absent.values()))
-    if not _is_debian():
-        listed = "\n".join(f"  {name} (Debian package {package})" for name, package in sorted(absent.items()))
-        raise MissingPrerequisitesError(
-            "Programs are missing. Freehold installs them only on Debian and Ubuntu, so install them yourself:\n"
-            + listed
-        )
-    phase.text = f"installing {' '.join(packages)}"
-    phase.announce(phase.text)
-    sudo = [] if os.geteuid() == 0 else ["sudo", "--preserve-env=DEBIAN_FRONTEND"]
-    env = {**os.environ, "DEBIAN_FRONTEND": "noninteractive"}
-    phase.run([*sudo, "apt-get", "update", "--quiet"], log, env=env)
-    command = [*sudo, "apt-get", *PATIENCE, "install", "--yes", "--quiet", "--no-install-recommends", *packages]
-    phase.run(command, log, env=env)
-    still = missing(absent)
-    if still:
-        raise MissingPrerequisitesError(
-            f"Installed {', '.join(packages)}, but these programs are still missing: {', '.join(still)}."
-        )
-    return packages
+        absent = missing(needed)
+        if not absent:
+            return []
+        packages = sorted(set(absent.values()))
+        if not _is_debian():
+            listed = "\n".join(f"  {name} (Debian package {package})" for name, package in sorted(absent.items()))
+            raise UserError(
+                "Programs are missing. Freehold installs them only on Debian and Ubuntu, so install them yourself:\n"
+                + listed
+            )
+        phase.text = f"installing {' '.join(packages)}"
+        phase.announce(phase.text)
+        sudo = [] if os.geteuid() == 0 else ["sudo", "--preserve-env=DEBIAN_FRONTEND"]
+        env = {**os.environ, "DEBIAN_FRONTEND": "noninteractive"}
+        phase.run([*sudo, "apt-get", "update", "--quiet"], log, env=env)
+        command = [*sudo, "apt-get", *PATIENCE, "install", "--yes", "--quiet", "--no-install-recommends", *packages]
+        phase.run(command, log, env=env)
+        if still := missing(absent):
+            raise UserError(
+                f"Installed {', '.join(packages)}, but these programs are still missing: {', '.join(still)}."
+            )
+        return packages
 
 
 def unpack(name: str, phase: Phase, log: Path) -> Path:
     """Return the path of a program of UNPACKED, and unpack it from its Debian package if this machine does not have it.
 
-    Raises MissingPrerequisitesError if the system is neither Debian nor Ubuntu, and CommandError if the package is not
-    found.
+    Raises UserError if the system is neither Debian nor Ubuntu, and CommandError if the package is not found.
     """
     with _ALONE:
-        return _unpack(name, phase, log)
-
-
-def _unpack(name: str, phase: Phase, log: Path) -> Path:
-    if found := shutil.which(name):
-        return Path(found)
-    package, inside = UNPACKED[name]
-    program = paths.cache_folder() / "tools" / name
-    if program.exists():
+        if found := shutil.which(name):
+            return Path(found)
+        package, inside = UNPACKED[name]
+        program = paths.cache_folder() / "tools" / name
+        if program.exists():
+            return program
+        if not _is_debian():
+            raise UserError(f"{name} is not installed. Install it (Debian package {package}).")
+        phase.text = f"downloading {name}"
+        phase.announce(phase.text)
+        program.parent.mkdir(parents=True, exist_ok=True)
+        sudo = [] if os.geteuid() == 0 else ["sudo"]
+        with tempfile.TemporaryDirectory() as folder:
+            phase.run([*sudo, "apt-get", "update", "--quiet"], log)
+            phase.run(["apt-get", "download", "--quiet", package], log, cwd=Path(folder))
+            (archive,) = Path(folder).glob("*.deb")
+            phase.run(["dpkg-deb", "--extract", str(archive), folder], log)
+            fresh = program.with_suffix(f".{os.getpid()}")
+            shutil.copy2(Path(folder) / inside, fresh)
+            fresh.replace(program)
         return program
-    if not _is_debian():
-        raise MissingPrerequisitesError(f"{name} is not installed. Install it (Debian package {package}).")
-    phase.text = f"downloading {name}"
-    phase.announce(phase.text)
-    program.parent.mkdir(parents=True, exist_ok=True)
-    sudo = [] if os.geteuid() == 0 else ["sudo"]
-    with tempfile.TemporaryDirectory() as folder:
-        phase.run([*sudo, "apt-get", "update", "--quiet"], log)
-        phase.run(["apt-get", "download", "--quiet", package], log, cwd=Path(folder))
-        (archive,) = Path(folder).glob("*.deb")
-        phase.run(["dpkg-deb", "--extract", str(archive), folder], log)
-        fresh = program.with_suffix(f".{os.getpid()}")
-        shutil.copy2(Path(folder) / inside, fresh)
-        fresh.replace(program)
-    return program
 
 
 def _is_debian() -> bool:
-    release = Path("/etc/os-release")
-    words: Iterable[str] = release.read_text().replace('"', " ").replace("=", " ").split() if release.exists() else ()
-    return shutil.which("apt-get") is not None and bool({"debian", "ubuntu"} & set(words))
+    if not shutil.which("apt-get"):
+        return False
+    release = platform.freedesktop_os_release()
+    return bool({"debian", "ubuntu"} & {release["ID"], *release.get("ID_LIKE", "").split()})

@@ -8,7 +8,7 @@ from __future__ import annotations
 import subprocess
 import threading
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -20,14 +20,21 @@ from freehold.errors import UserError
 HEARTBEAT_SECONDS = 15
 LINES_SHOWN_ON_FAILURE = 25
 # What a command was asked for. Users pipe it into programs and files.
-console = Console(highlight=False, soft_wrap=True)
+console = Console(markup=False, highlight=False, soft_wrap=True)
 if not console.is_terminal:
     console.width = 10_000  # so that no row of a table is folded
 # Progress, warnings and errors.
-notes = Console(highlight=False, soft_wrap=True, stderr=True)
+notes = Console(markup=False, highlight=False, soft_wrap=True, stderr=True)
 ENDED_STATUS = 143  # as by SIGTERM
 _under_way: dict[subprocess.Popen[str], Phase] = {}
 _ended = threading.Event()
+
+
+def print_columns(rows: Sequence[Sequence[str]]) -> None:
+    """Print rows with aligned columns. Unlike a table, a row is never folded."""
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    for row in rows:
+        print("  ".join(map(str.ljust, row, widths)).rstrip())
 
 
 def end_commands() -> None:
@@ -73,6 +80,11 @@ class Phase:
     def _must_end(self) -> bool:
         return self.is_cancelled or _ended.is_set()
 
+    @property
+    def elapsed(self) -> str:
+        """The minutes and seconds since its start."""
+        return "{}:{:02}".format(*divmod(int(time.monotonic() - self.started), 60))
+
     def describe(self) -> str:
         """Return how far the phase is, on one line. The total may be an estimate that is too low."""
         count = f"{self.done}/{self.total}" if self.total >= max(self.done, 1) else str(self.done or "")
@@ -80,7 +92,7 @@ class Phase:
 
     def announce(self, text: str) -> None:
         """Print a line that the progress display does not overwrite."""
-        notes.print(f"       {self.name}: {text}", markup=False)
+        notes.print(f"       {self.name}: {text}")
 
     def step(self, text: str = "") -> None:
         """Count one finished step."""
@@ -147,19 +159,15 @@ def phase(name: str) -> Iterator[Phase]:
         with follow(current):
             yield current
     except BaseException:
-        notes.print(f"[red]failed[/] {name} after {_clock(time.monotonic() - current.started)}")
+        notes.print(f"[red]failed[/] {name} after {current.elapsed}", markup=True)
         raise
     finally:
         current.seconds = time.monotonic() - current.started
-    notes.print(f"[green]done[/]   {name:<16} {_clock(current.seconds):>6}  {current.describe()}".rstrip(), markup=True)
+    notes.print(f"[green]done[/]   {name:<16} {current.elapsed:>6}  {current.describe()}".rstrip(), markup=True)
 
 
 def _shortened(command: list[str], words: int = 12) -> str:
     return " ".join(command[:words] + ["..."] * (len(command) > words))
-
-
-def _clock(seconds: float) -> str:
-    return f"{int(seconds) // 60}:{int(seconds) % 60:02}"
 
 
 @contextmanager
@@ -184,8 +192,7 @@ def _plain(current: Phase) -> Iterator[None]:
     notes.print(f"start  {current.name}")
 
     def beat() -> None:
-        elapsed = _clock(time.monotonic() - current.started)
-        notes.print(f"       {current.name} {elapsed} {current.describe()}".rstrip(), markup=False)
+        notes.print(f"       {current.name} {current.elapsed} {current.describe()}".rstrip())
 
     with _repeat(HEARTBEAT_SECONDS, beat):
         yield

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import datetime
 import http.client
-import os
 import shutil
 import ssl
 import tempfile
@@ -12,12 +11,14 @@ import time
 from collections.abc import Iterator, Sequence
 from contextlib import closing, contextmanager
 from dataclasses import dataclass
+from pathlib import Path
 
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
-from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
+from cryptography.x509.oid import ExtendedKeyUsageOID
 
+from freehold import files
 from freehold.controller import tunnel
 from freehold.errors import NoAnswerError, UserError
 from freehold.service_data import image_names
@@ -74,7 +75,7 @@ class Registry:
 def opened(host: str, log_in: Sequence[str], address: str, port: int, authority: str) -> Iterator[Registry]:
     """Yield the registry of a host. `authority` is the folder of the CA, which signs a certificate for one hour."""
     with tempfile.TemporaryDirectory() as folder, tunnel.to(log_in, address, port) as local:
-        _make_certificate(authority, folder)
+        _make_certificate(Path(authority), Path(folder))
         yield Registry(host, local, folder)
 
 
@@ -100,27 +101,18 @@ def _copy(failure: str, seconds: int, *arguments: str) -> None:
         raise UserError(f"{failure}: {done.stderr.decode(errors='replace').strip()}")
 
 
-def _make_certificate(authority: str, folder: str) -> None:
+def _make_certificate(authority: Path, folder: Path) -> None:
     """Create ca.crt, client.cert and client.key in a folder, with the names that skopeo expects."""
-    shutil.copy(os.path.join(authority, "ca.crt"), os.path.join(folder, "ca.crt"))
-    with open(os.path.join(authority, "ca.crt"), "rb") as file:
-        issuer = x509.load_pem_x509_certificate(file.read())
-    with open(os.path.join(authority, "ca.key"), "rb") as file:
-        issuer_key = serialization.load_pem_private_key(file.read(), password=None)
+    shutil.copy(authority / "ca.crt", folder)
+    issuer = x509.load_pem_x509_certificate((authority / "ca.crt").read_bytes())
+    issuer_key = serialization.load_pem_private_key((authority / "ca.key").read_bytes(), password=None)
     if not isinstance(issuer_key, ec.EllipticCurvePrivateKey):
         raise TypeError("ca.key is not an elliptic-curve key")
     key = ec.generate_private_key(ec.SECP256R1())
     now = datetime.datetime.now(datetime.UTC)
-    subject = x509.Name(
-        [
-            x509.NameAttribute(NameOID.ORGANIZATION_NAME, "Freehold"),
-            x509.NameAttribute(NameOID.ORGANIZATIONAL_UNIT_NAME, "controller"),
-            x509.NameAttribute(NameOID.COMMON_NAME, "controller"),
-        ]
-    )
     certificate = (
         x509.CertificateBuilder()
-        .subject_name(subject)
+        .subject_name(x509.Name.from_rfc4514_string("CN=controller,OU=controller,O=Freehold"))
         .issuer_name(issuer.subject)
         .public_key(key.public_key())
         .serial_number(x509.random_serial_number())
@@ -130,12 +122,7 @@ def _make_certificate(authority: str, folder: str) -> None:
         .add_extension(x509.ExtendedKeyUsage([ExtendedKeyUsageOID.CLIENT_AUTH]), critical=False)
         .sign(issuer_key, hashes.SHA256())
     )
-    with open(os.path.join(folder, "client.cert"), "wb") as file:
-        file.write(certificate.public_bytes(serialization.Encoding.PEM))
-    descriptor = os.open(os.path.join(folder, "client.key"), os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
-    with os.fdopen(descriptor, "wb") as file:
-        file.write(
-            key.private_bytes(
-                serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
-            )
-        )
+    pem = serialization.Encoding.PEM
+    (folder / "client.cert").write_bytes(certificate.public_bytes(pem))
+    secret = key.private_bytes(pem, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
+    files.replace(folder / "client.key", secret, files.PRIVATE)

@@ -5,7 +5,6 @@ Other inventories have their secrets in a vault.
 
 from __future__ import annotations
 
-import os
 import re
 import secrets
 import string
@@ -14,12 +13,13 @@ from pathlib import Path
 
 import yaml
 
-from freehold import paths
+from freehold import files, paths
 from freehold.controller import specs
 from freehold.controller.state_folders import lab_of
 
 # 190 bits. Letters and digits alone: programs take a word that begins with a hyphen for an option.
 LENGTH, CHARACTERS = 32, string.ascii_letters + string.digits
+HEAD = "# Created by the commands `up` and `secrets`. The running system uses these values, so do not change them here."
 
 
 def file(inventory: str) -> Path | None:
@@ -80,14 +80,5 @@ def generate(path: Path) -> list[str]:
     missing = {name: value for name, value in random_values().items() if name not in known}
     if not missing:
         return []
-    known |= missing
-    path.parent.mkdir(parents=True, exist_ok=True)
-    temporary = path.with_suffix(".new")
-    with os.fdopen(os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "w") as file:
-        file.write(
-            "---\n# Created by the commands `up` and `secrets`. "
-            "The running system uses these values, so do not change them here.\n"
-        )
-        yaml.safe_dump(known, file, default_flow_style=False)
-    temporary.rename(path)
+    files.replace(path, f"---\n{HEAD}\n{yaml.safe_dump(known | missing)}", files.PRIVATE)
     return list(missing)

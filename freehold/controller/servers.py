@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import ipaddress
 import json
-from dataclasses import dataclass
 from ipaddress import IPv4Network
 from typing import Any
 
@@ -14,13 +13,6 @@ from freehold.errors import NoAnswerError, UserError, WrongValueError
 # Freehold's containers have these addresses on every app host.
 CONTAINERS = IPv4Network("10.89.0.0/16")
 PRIVATE = [IPv4Network(network) for network in ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10")]
-
-
-@dataclass(frozen=True)
-class Network:
-    """The addresses by which the servers reach each other."""
-
-    addresses: list[str]
 
 
 def survey(hosts: list[str], user: str) -> list[dict[str, Any]]:
@@ -47,19 +39,15 @@ def survey(hosts: list[str], user: str) -> list[dict[str, Any]]:
         if not answer.get("survey", {}).get("reached")
     }
     if silent:
+        reasons = "".join(f"{host}: {' '.join(str(why).split())}\n" for host, why in silent.items())
         raise NoAnswerError(
-            "\n".join(
-                [
-                    *(f"{host}: {' '.join(str(why).split())}" for host, why in silent.items()),
-                    f"`ssh {user}@{next(iter(silent))}` must work from here without a password and with a known host "
-                    + "key. The user must be root or use sudo without a password.",
-                ]
-            )
+            f"{reasons}`ssh {user}@{next(iter(silent))}` must work from here without a password and with a known host "
+            "key. The user must be root or use sudo without a password."
         )
     return [answers[host] for host in hosts]
 
 
-def choose(hosts: list[str], networks: list[list[str]]) -> Network:
+def choose(hosts: list[str], networks: list[list[str]]) -> list[str]:
     """Return by which addresses the servers reach each other: in a private network, if they share one.
 
     `networks` has for each server its addresses with the length of the network's prefix, such as 10.0.0.3/24.
@@ -71,18 +59,18 @@ def choose(hosts: list[str], networks: list[list[str]]) -> Network:
         addresses = [its[network] for its in found]
         # Bridges of containers have the same address on every server.
         if len({*addresses}) == len(hosts) and not network.overlaps(CONTAINERS):
-            return Network(addresses)
+            return addresses
     # Some providers route a private network, and each server has an address without neighbours.
     alone = [[ip for network, ip in its.items() if is_private(network) and network.prefixlen == 32] for its in found]
     if all(len(its) == 1 for its in alone):
-        return Network([its[0] for its in alone])
+        return [its[0] for its in alone]
     for host, its in zip(hosts, found, strict=True):
         if host not in its.values():
             raise UserError(
                 f"The server at {host} has only the addresses {', '.join(its.values())}, and shares no network with "
                 "the others. Connect the servers to a private network, or give addresses that they have themselves."
             )
-    return Network(hosts)
+    return hosts
 
 
 def check_free_address(vip: str, addresses: list[str], networks: list[list[str]]) -> None:

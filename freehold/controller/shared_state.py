@@ -5,7 +5,6 @@ from __future__ import annotations
 import base64
 import hashlib
 import json
-import os
 import time
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -14,6 +13,7 @@ from typing import Any
 
 from freehold.controller import controller_state
 from freehold.errors import UserError
+from freehold.files import PRIVATE, read_json, replace
 from freehold.service_data import service_numbers
 
 KEY, AUTHORITIES = "pki/ca.key", "pki/ca.crt"
@@ -108,8 +108,7 @@ class SharedState:
         return found
 
     def _record(self) -> dict[str, Any]:
-        file = self.folder / RECORD
-        return dict(json.loads(file.read_bytes())) if file.exists() else {"version": 0, "digest": ""}
+        return read_json(self.folder / RECORD) or {"version": 0, "digest": ""}
 
     def _note(self, version: int, files: dict[str, str]) -> None:
         _write(self.folder / RECORD, json.dumps({"version": version, "digest": _digest(files)}).encode())
@@ -121,8 +120,4 @@ def _digest(files: dict[str, str]) -> str:
 
 def _write(file: Path, content: bytes) -> None:
     file.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-    temporary = file.with_name(f"{file.name}.new")
-    with os.fdopen(os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb") as opened:
-        opened.write(content)
-    temporary.chmod(0o600 if file.suffix == ".key" else 0o644)
-    temporary.replace(file)
+    replace(file, content, PRIVATE if file.suffix == ".key" else 0o644)

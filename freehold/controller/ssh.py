@@ -37,6 +37,11 @@ def log_in(host: str, found: Mapping[str, str]) -> list[str]:
     return ["ssh", *first, *options, *common, *extra, found[ADDRESS[0]] or found[ADDRESS[1]] or host]
 
 
+def log_ins(variables: Mapping[str, Mapping[str, str]]) -> dict[str, list[str]]:
+    """Return the log-in for each host, in the order of their names."""
+    return {host: log_in(host, variables[host]) for host in sorted(variables)}
+
+
 def with_options(log_in: Sequence[str], *, forced: Sequence[str] = (), defaults: Sequence[str] = ()) -> list[str]:
     """Return the log-in with more options. `forced` ones override those of the inventory, and `defaults` do not."""
     program, *own, address = log_in

@@ -12,11 +12,17 @@ from typing import Any
 
 import yaml
 
-from freehold import paths
+from freehold import files, paths
 from freehold.controller import playbooks, secrets
 from freehold.errors import UserError
 
 ENCRYPTED = b"$ANSIBLE_VAULT"
+PASSWORD_FILE = "ANSIBLE_VAULT_PASSWORD_FILE"  # noqa: S105  (the name of a variable)
+
+
+def password_file(inventory: str) -> Path:
+    """Return the file with the password of an inventory's vault, or the place for a new one."""
+    return Path(os.environ.get(PASSWORD_FILE) or Path.home() / f".freehold-{Path(inventory).name}").expanduser()
 
 
 def _values(text: str) -> dict[str, Any]:
@@ -93,12 +99,6 @@ class Vault:
                 f"{paths.short(self.file)} cannot be changed. Write each variable on a line of its own, as NAME: "
                 "VALUE, without anchors and without `...` at the end."
             ) from None
-        content = self._ansible("encrypt", text.encode()) if self.is_encrypted else text.encode()
-        # Ansible does not read hidden files.
-        temporary = Path(self.file.parent, f".{self.file.name}.new")
-        with os.fdopen(os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb") as opened:
-            opened.write(content)
-            opened.flush()
-            os.fsync(opened.fileno())
-        temporary.replace(self.file)
+        content = self._ansible("encrypt", text.encode()) if self.is_encrypted else text
+        files.replace(self.file, content, files.PRIVATE)
         self._text, self.values = text, _values(text)

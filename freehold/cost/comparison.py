@@ -1,4 +1,4 @@
-"""`make cost`: compare what an inventory's hosts would cost per month on AWS with the managed services they replace.
+"""`cost`: compare what an inventory's hosts would cost per month on AWS with the managed services they replace.
 
 Prices are those of the inventory's region. The bill names each item that has the price of another region. An item
 without any price is listed as not counted, never estimated.
@@ -23,7 +23,7 @@ TIERS = ("edge", "ops", "data", "app", "replica", "shard", "broker")
 CONTROLLER = "controller"
 # Requests per second of a small and of a busy shop.
 RATES = (50, 500)
-HOURS = 730  # a month, as Amazon reckons
+HOURS = 730  # a month, as AWS counts it
 SECONDS = HOURS * 3600
 
 
@@ -67,7 +67,7 @@ UNPRICED = (
 
 @dataclass(frozen=True)
 class Load:
-    """What is asked of the system, on average over a month."""
+    """The load on the system, on average over a month."""
 
     requests: float = 500  # a second
     orders: float = 0.1  # of them
@@ -86,7 +86,7 @@ class Load:
 
 @dataclass(frozen=True)
 class Host:
-    """A host of the inventory, as it would be made at Amazon."""
+    """A host of the inventory, as it would be created on AWS."""
 
     name: str
     tier: str
@@ -241,23 +241,23 @@ def totals(machines: list[Host], load: Load, prices: Prices) -> tuple[float, flo
 
 def _compare(machines: list[Host], load: Load, prices: Prices) -> None:
     """Print the totals at several loads. They differ so much that a single ratio would mislead."""
-    _say(f"\n{'requests/s':>12} {'EC2':>10} {'managed':>10} {'with WAF':>10}")
+    console.print(f"\n{'requests/s':>12} {'EC2':>10} {'managed':>10} {'with WAF':>10}")
     ratios = []
     for rate in sorted({*RATES, load.requests}):
         ours, *theirs = totals(machines, replace(load, requests=rate), prices)
-        _say(f"{rate:>12g}" + "".join(f" {usd:>10,.0f}" for usd in (ours, *theirs)))
+        console.print(f"{rate:>12g}" + "".join(f" {usd:>10,.0f}" for usd in (ours, *theirs)))
         ratios += [usd / ours for usd in theirs]
-    _say(f"The managed services cost {min(ratios):.1f} to {max(ratios):.1f} times as much. Not included:")
+    console.print(f"The managed services cost {min(ratios):.1f} to {max(ratios):.1f} times as much. Not included:")
     for what in UNPRICED:
-        _say(f"  {what}")
+        console.print(f"  {what}")
 
 
 def _show_rented(rented: dict[str, Any]) -> None:
-    _say("\nThree servers in EUR per month, without extra disks, addresses and traffic")
-    _say(f"  {'':<22}" + "".join(f"{size:>22}" for size in rented["sizes"]))
+    console.print("\nThree servers in EUR per month, without extra disks, addresses and traffic")
+    console.print(f"  {'':<22}" + "".join(f"{size:>22}" for size in rented["sizes"]))
     for provider, types in rented["providers"].items():
-        _say(f"  {provider:<22}" + "".join(f"{name} {3 * eur:4.0f}".rjust(22) for name, eur in types.items()))
-    _say(f"  Prices of {rented['date']}, collected by {rented['credit']}.")
+        console.print(f"  {provider:<22}" + "".join(f"{name} {3 * eur:4.0f}".rjust(22) for name, eur in types.items()))
+    console.print(f"  Prices of {rented['date']}, collected by {rented['credit']}.")
 
 
 def show(inventory: str, load: Load) -> None:
@@ -266,7 +266,9 @@ def show(inventory: str, load: Load) -> None:
     update = hint("prices", inventory=inventory)
     prices = Prices(region)
     if not prices.regional:
-        _say(f"Freehold has no prices for {region}, so this bill is for {DEFAULT_REGION}. `{update}` downloads them.")
+        console.print(
+            f"Freehold has no prices for {region}, so this bill is for {DEFAULT_REGION}. `{update}` downloads them."
+        )
         prices = Prices()
     machines = hosts(inventory, prices)
     bills = {
@@ -275,32 +277,32 @@ def show(inventory: str, load: Load) -> None:
     }
     billed = [item for items in bills.values() for item in items]
     if foreign := [item.what for item in billed if item.price not in prices.regional]:
-        _say(f"These items have the price of {DEFAULT_REGION}. `{update}` downloads their prices for {region}:")
+        console.print(
+            f"These items have the price of {DEFAULT_REGION}. `{update}` downloads their prices for {region}:"
+        )
         for what in dict.fromkeys(foreign):
-            _say(f"  {what}")
-    _say(
+            console.print(f"  {what}")
+    console.print(
         f"USD per month in {prices.region}, on demand, without taxes. Load: {load.requests:g} requests/s on average, "
         f"{load.orders:.0%} of them orders, with responses of {load.answer_kb:g} KB"
     )
     for name, items in bills.items():
-        _say(f"\n{name}")
+        console.print(f"\n{name}")
         for item in items:
             entry = prices.entries[item.price]
             quantity = f"{item.quantity:,.0f} {entry['unit']}"
             mark = "" if item.price in prices.regional else f" (price of {entry['region']})"
-            _say(f"  {item.what:<56} {quantity:>20} x {entry['usd']:<8g} {prices.cost(item):>10,.2f}{mark}")
-        _say(f"  {'total':<88} {sum(map(prices.cost, items)):>10,.2f}")
+            console.print(f"  {item.what:<56} {quantity:>20} x {entry['usd']:<8g} {prices.cost(item):>10,.2f}{mark}")
+        console.print(f"  {'total':<88} {sum(map(prices.cost, items)):>10,.2f}")
     _compare(machines, load, prices)
-    _say(
+    console.print(
         "The sizes on both sides are assumptions: the platform was not measured on AWS. "
         "To change the size of a host, set its `aws_instance_type`. For another region, set `fleet_aws_region`."
     )
     used = [prices.entries[item.price] for item in billed]
     dates = sorted(entry["date"] for entry in used)
     files = " and ".join(sorted({str(paths.short(entry["file"])) for entry in used}))
-    _say(f"The prices are from {dates[0]} to {dates[-1]}. Their sources are in {files}. `{update}` updates them.")
+    console.print(
+        f"The prices are from {dates[0]} to {dates[-1]}. Their sources are in {files}. `{update}` updates them."
+    )
     _show_rented(prices.rented)
-
-
-def _say(text: str) -> None:
-    console.print(text, markup=False, highlight=False, soft_wrap=True)

@@ -1,4 +1,4 @@
-"""The table of AWS prices by region, and `make prices`, which downloads those of one region from the AWS price list.
+"""The table of AWS prices by region, and `prices`, which downloads those of one region from the AWS price list.
 
 Downloads are in the cache folder, because an installed package cannot write to its own files.
 """
@@ -8,7 +8,6 @@ from __future__ import annotations
 import csv
 import datetime
 import http.client
-import os
 import re
 import urllib.request
 from collections.abc import Iterable
@@ -19,7 +18,7 @@ from typing import Any
 
 import yaml
 
-from freehold import paths
+from freehold import files, paths
 from freehold.controller import playbooks
 from freehold.controller.playbooks import InventoryError
 from freehold.controller.progress import console
@@ -51,20 +50,15 @@ class Prices:
     def __init__(self, region: str = DEFAULT_REGION) -> None:
         self.region = region
         self.download = paths.cache_folder() / "prices" / f"{region}.yml"
-
-    @cached_property
-    def _table(self) -> dict[str, Any]:
-        table: dict[str, Any] = yaml.safe_load(FILE.read_text())
-        return table
-
-    @property
-    def items(self) -> dict[str, dict[str, Any]]:
-        """Return the `unit` of each item, and what identifies it in the price list."""
-        return dict(self._table["items"])
+        self._table: dict[str, Any] = yaml.safe_load(FILE.read_text())
+        # The `unit` of each item, and what identifies it in the price list.
+        self.items: dict[str, dict[str, Any]] = self._table["items"]
+        # The prices of servers at several providers.
+        self.rented: dict[str, Any] = self._table["rented"]
 
     @cached_property
     def downloaded(self) -> dict[str, dict[str, Any]]:
-        """Return the prices that `make prices` has stored for the region."""
+        """Return the prices that `freehold prices` has stored for the region."""
         try:
             return {
                 name: {"usd": float(price["usd"]), "source": price["source"]}
@@ -99,11 +93,6 @@ class Prices:
         """
         return self.regional if self.region == DEFAULT_REGION else Prices().regional | self.regional
 
-    @property
-    def rented(self) -> dict[str, Any]:
-        """Return the prices of servers at several providers."""
-        return dict(self._table["rented"])
-
     def cost(self, item: Item) -> float:
         """Return the USD of an item."""
         return float(self.entries[item.price]["usd"]) * item.quantity
@@ -133,24 +122,26 @@ def refresh(region: str) -> bool:
     for offer in sorted({item["offer"] for item in prices.items.values()}):
         address = f"{PRICE_LIST}/{offer}/current/{region}/index.csv"
         wanted = {name: item for name, item in prices.items.items() if item["offer"] == offer}
-        _say(f"Reading {address}")
+        console.print(f"Reading {address}")
         try:
             published, found = _download(address, wanted)
         except (OSError, ValueError, csv.Error, http.client.HTTPException) as error:
-            _say(f"  {error}. Not updated: {', '.join(wanted)}.")
+            console.print(f"  {error}. Not updated: {', '.join(wanted)}.")
             continue
         for name, listed in found.items():
             if len(listed) != 1:
                 different = " and ".join(f"{usd:g}" for usd in listed)
                 problem = f"different prices, {different}" if listed else "no price"
-                _say(f"  {name}: the list has {problem}. Not updated.")
+                console.print(f"  {name}: the list has {problem}. Not updated.")
                 continue
             if name in old and listed[0] != old[name]["usd"]:
-                _say(f"  {name}: {old[name]['usd']:g} -> {listed[0]:g}")
+                console.print(f"  {name}: {old[name]['usd']:g} -> {listed[0]:g}")
             new[name] = {"usd": listed[0], "source": address, "date": published, "downloaded": today}
     if new:
         _store(prices.download, prices.downloaded | new)
-    _say(f"Updated {len(new)} of {len(prices.items)} prices for {region}" + (f" in {prices.download}." if new else "."))
+    console.print(
+        f"Updated {len(new)} of {len(prices.items)} prices for {region}" + (f" in {prices.download}." if new else ".")
+    )
     return len(new) == len(prices.items)
 
 
@@ -168,11 +159,8 @@ def _store(file: Path, prices: dict[str, dict[str, Any]]) -> None:
     """Replace a file of prices in one step."""
     # Equal dates would become YAML aliases, which are hard to read, if they were dumped together.
     text = "".join(yaml.safe_dump({name: price}, sort_keys=False) for name, price in prices.items())
-    partial = file.with_suffix(f".{os.getpid()}")
     try:
-        file.parent.mkdir(parents=True, exist_ok=True)
-        partial.write_text(text)
-        partial.replace(file)
+        files.replace(file, text)
     except OSError as error:
         raise UserError(f"Cannot write {file}: {error.strerror}. Set FREEHOLD_CACHE to another folder.") from None
 
@@ -217,7 +205,3 @@ def _is_for(line: dict[str, str], item: dict[str, Any]) -> bool:
     """Return whether a line of the price list has the usage type of an item, and its operation if it names one."""
     usage_types = item["usage_type"] if isinstance(item["usage_type"], list) else [item["usage_type"]]
     return PREFIX.sub("", line["usageType"]) in usage_types and item.get("operation") in {None, line.get("operation")}
-
-
-def _say(text: str) -> None:
-    console.print(text, markup=False, highlight=False, soft_wrap=True)

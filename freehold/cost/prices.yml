@@ -1,5 +1,5 @@
 ---
-# The items of `make cost`. `offer`, `usage_type` and `operation` identify an item in the AWS price list of any region.
+# Items of `freehold cost`. `offer`, `usage_type` and `operation` identify an item in the AWS price list of any region.
 # Usage types have no prefix of a region here. Instance types also have their `vcpu` and `memory_gb`.
 items:
   # What our hosts run on.
@@ -46,7 +46,7 @@ items:
 
 # AWS prices without taxes, commitments and free tiers. Each price was read in a public file that quotes its source.
 # `date` is the day on which that source was published. If no file had a price for a region, it is missing here, and
-# `make cost` uses and marks the one of us-east-1. `make prices` downloads current prices to the cache folder.
+# `freehold cost` uses and marks the one of us-east-1. `freehold prices` downloads current prices to the cache folder.
 regions:
   us-east-1:
     sources:
@@ -138,7 +138,7 @@ regions:
       cloudwatch_logs_kept: {usd: 0.0324, source: cloudwatch_logs, date: 2026-10-07}
 
 # One server in EUR per month, without taxes: for each size the cheapest x86 type that is not burstable and shares no
-# cores. `make prices` does not update these.
+# cores. `freehold prices` does not update these.
 rented:
   credit: EU Cloud Price Index by MoveInfra, CC BY 4.0
   source: https://github.com/moveinfra/eu-cloud-prices/blob/09c584b695db5f288426e3bbd026e069ccf0576a/data/eu-cloud-prices.json

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import os
-import re
+import platform
 import shlex
+from collections.abc import Sequence
 from pathlib import Path
 
 from freehold.lab.machine import run
@@ -71,22 +72,24 @@ DPKG_OPTIONS = (
 
 
 def recipe() -> list[object]:
-    """Return all that the result of `build` depends on."""
+    """Return all that the base image depends on."""
     return [SUITE, PACKAGES, CUSTOMIZE, APT_OPTIONS, DPKG_OPTIONS, apt_sources()]
 
 
-def build(archive: Path) -> None:
-    """Build the root file system as an archive. The file appears only when it is complete."""
+def bootstrap(
+    archive: Path, variant: str, packages: Sequence[str], script: str, *options: str, env: dict[str, str] | None = None
+) -> None:
+    """Build a root file system as an archive. The file appears only when it is complete."""
     archive.parent.mkdir(parents=True, exist_ok=True)
     temporary = archive.with_suffix(f".{os.getpid()}.tar")
     try:
         run(
-            *("mmdebstrap", "--quiet", "--variant=minbase", f"--include={','.join(PACKAGES)}"),
+            *("mmdebstrap", "--quiet", f"--variant={variant}", f"--include={','.join(packages)}", *options),
             *(f"--aptopt={option}" for option in APT_OPTIONS),
             *(f"--dpkgopt={option}" for option in DPKG_OPTIONS),
-            "--skip=cleanup/apt/lists",
-            f'--customize-hook=chroot "$1" sh -e -c {shlex.quote(CUSTOMIZE)}',
+            f'--customize-hook=chroot "$1" sh -e -c {shlex.quote(script)}',
             *(SUITE, str(temporary), *apt_sources()),
+            env=env,
         )
         run("mv", str(temporary), str(archive))
     finally:
@@ -101,23 +104,15 @@ def apt_sources() -> list[str]:
     chosen = os.environ.get("FREEHOLD_DEBIAN_MIRROR")
     if chosen:
         return [f"deb {chosen} {SUITE} main", f"deb {chosen} {SUITE}-updates main"]
-    release = dict(
-        re.findall(r'^(\w+)="?([^"\n]*)"?$', Path("/etc/os-release").read_text(encoding="utf-8"), re.MULTILINE)
-    )
+    release = platform.freedesktop_os_release()
     codename = release.get("VERSION_CODENAME", "")
     if release.get("ID") != "debian" or not codename:
         return []
     lines = run("apt-get", "indextargets", "--format", "$(REPO_URI) $(RELEASE) $(CODENAME) $(COMPONENT)", root=False)
+    wanted = {codename + suffix: SUITE + suffix for suffix in ("", "-updates", "-security")}
     found: list[str] = []
     for line in lines.splitlines():
         uri, _, suite, component = [*line.split(" "), "", "", ""][:4]
-        wanted = {
-            codename: SUITE,
-            f"{codename}-updates": f"{SUITE}-updates",
-            f"{codename}-security": f"{SUITE}-security",
-        }
         if component == "main" and suite in wanted and uri.startswith("http"):
-            source = f"deb {uri} {wanted[suite]} main"
-            if source not in found:
-                found.append(source)
-    return found if any(f" {SUITE} " in source for source in found) else []
+            found.append(f"deb {uri} {wanted[suite]} main")
+    return list(dict.fromkeys(found)) if any(f" {SUITE} " in source for source in found) else []

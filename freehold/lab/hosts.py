@@ -229,24 +229,21 @@ def _boot_command() -> str:
     """
     steps = ["umount /var/log/journal"]
     if hybrid_cgroups():
-        # Held open, since the host does not see the file later.
         steps += [
             "mount -o remount,bind,rw /sys/fs/cgroup/cpu",
+            # Held open, since the host does not see the file later.
             "exec 9> /sys/fs/cgroup/cpu/cpu.shares",
             f"echo {STARTING_CPU_SHARES} >&9",
             f"{{ (sleep {STARTING_SECONDS}; echo 1024 >&9) & }}",
             "exec 9>&-",
-        ]
-        # Were the controller of processors mounted, RabbitMQ would run on as many schedulers as the limit says.
-        steps += [
+            # If the CPU controller were mounted, RabbitMQ would run on as many schedulers as the limit allows.
             "mkdir -p /run/cgroup1/cpu /run/cgroup1/memory",
             "cp /sys/fs/cgroup/cpu/cpu.cfs_*_us /run/cgroup1/cpu",
-        ]
-        steps += [
             "mount --bind /sys/fs/cgroup/memory /run/cgroup1/memory",
             "mount -o remount,bind,ro /run/cgroup1/memory",
+            "umount -R --lazy /sys/fs/cgroup",
+            "mount -t cgroup2 cgroup2 /sys/fs/cgroup",
         ]
-        steps += ["umount -R --lazy /sys/fs/cgroup", "mount -t cgroup2 cgroup2 /sys/fs/cgroup"]
     return " && ".join([*steps, "exec /sbin/init"])
 
 

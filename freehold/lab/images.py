@@ -75,7 +75,7 @@ def import_base(image: str) -> bool:
         if exists(image):
             return False
         if not archive.exists():
-            debian.build(archive)
+            debian.bootstrap(archive, "minbase", debian.PACKAGES, debian.CUSTOMIZE, "--skip=cleanup/apt/lists")
             for old in archive.parent.glob("base-*.tar"):
                 if old.stat().st_mtime < time.time() - OLD_IMAGE_DAYS * 86400:
                     run("rm", "-f", str(old))

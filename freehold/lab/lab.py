@@ -40,7 +40,7 @@ class Lab(LabState):
         if self.hosts():
             raise LabError(
                 f"The lab {self.name} has the layout {layouts.of(description)}. To get the layout {wanted}, first "
-                "remove the lab with its data: make down"
+                "remove the lab with its data: freehold down"
             )
         self.describe(layout=wanted)
 

@@ -7,7 +7,7 @@ import re
 from collections.abc import Sequence
 from pathlib import Path
 
-from freehold import paths
+from freehold import files, paths
 from freehold.lab.cgroups import hybrid_cgroups
 from freehold.lab.machine import run
 
@@ -19,10 +19,7 @@ def podman(*arguments: str, data: str | None = None, wrapper: Sequence[str] = ()
     file = paths.cache_folder() / "containers.conf"
     settings = containers_conf()
     if not file.exists() or file.read_text(encoding="utf-8") != settings:
-        file.parent.mkdir(parents=True, exist_ok=True)
-        temporary = file.with_suffix(f".{os.getpid()}")
-        temporary.write_text(settings, encoding="utf-8")
-        temporary.replace(file)
+        files.replace(file, settings)
     return run(*wrapper, "podman", *arguments, data=data, env={"CONTAINERS_CONF": str(file)})
 
 

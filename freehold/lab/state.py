@@ -10,10 +10,9 @@ import hashlib
 import json
 import os
 import re
-from pathlib import Path
 from typing import Any
 
-from freehold import paths
+from freehold import files, paths
 from freehold.lab.machine import LabError
 from freehold.locks import locked
 
@@ -37,29 +36,19 @@ class LabState:
         """Set the name, without reading or creating anything."""
         self.name = name
         self.state = paths.project() / ".state" / name
+        self.file = self.state / "lab.json"
         self.key = self.state / "ssh" / "id_ed25519"
         self.known_hosts = self.state / "ssh" / "known_hosts"
         self.network = f"freehold-{name}"
 
-    @property
-    def file(self) -> Path:
-        """The path of the lab's description."""
-        return self.state / "lab.json"
-
     def description(self) -> dict[str, Any]:
         """Return lab.json; empty while the lab was never made."""
-        if not self.file.exists():
-            return {}
-        description: dict[str, Any] = json.loads(self.file.read_text(encoding="utf-8"))
-        return description
+        return files.read_json(self.file)
 
     def describe(self, **changes: Any) -> None:  # noqa: ANN401
         """Change keys of lab.json."""
         with self.lock("lab"):
-            description = {**self.description(), **changes}
-            temporary = self.file.with_suffix(".new")
-            temporary.write_text(json.dumps(description, indent=2, sort_keys=True) + "\n", encoding="utf-8")
-            temporary.replace(self.file)
+            files.replace(self.file, json.dumps(self.description() | changes, indent=2, sort_keys=True) + "\n")
 
     @property
     def prefix(self) -> str:

@@ -1,8 +1,8 @@
 """Build the order service's container image on the controller, from Debian's root file system, wheels and our code.
 
 `python -m freehold.app_image build` prints the image's digest. A registry shows the same digest after
-`skopeo copy --preserve-digests oci-archive:FILE docker://...`. The command also writes what `make up` reads into the
-lab's state folder: `images.json`, and `artifacts/orders.tar`, a link to the archive in the cache.
+`skopeo copy --preserve-digests oci-archive:FILE docker://...`. The command also writes what `freehold up` reads into
+the lab's state folder: `images.json`, and `artifacts/orders.tar`, a link to the archive in the cache.
 
 Unchanged sources give the same digest: timestamps are fixed, names are sorted, owners are set, and Python's compiled
 files depend only on the content of their sources.
@@ -17,23 +17,22 @@ import io
 import json
 import os
 import platform
-import shlex
 import shutil
 import sys
 import tarfile
 import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from freehold import paths
-from freehold.lab import Lab, LabError, lab_name
+from freehold import files, paths
+from freehold.lab import Lab, LabError, debian, lab_name
 from freehold.lab.debian import APT_OPTIONS, DPKG_OPTIONS, SUITE, apt_sources
 from freehold.lab.machine import run
 from freehold.locks import locked
 from freehold.sample.shop import IMAGE as NAME
+from freehold.service_data.image_names import ARCHITECTURES
 
 USER_ID = 10001
 PYTHON = "3.13"
@@ -53,32 +52,6 @@ _COMPILE = "PYTHONHASHSEED=0 python3 -m compileall -q -j1 --invalidation-mode un
 # If a system library is missing, some packages silently use slower Python code. So the build loads each compiled one.
 _LOAD = f"import ctypes, glob; [ctypes.CDLL(each) for each in glob.glob('/opt/{NAME}/lib/**/*.so', recursive=True)]"
 _COMMAND = "#!/usr/bin/python3 -P\nfrom orders.cli import main\n\nmain()\n"
-_MACHINES = {"x86_64": "amd64", "aarch64": "arm64"}
-
-
-@dataclass(frozen=True)
-class Layer:
-    """One layer as a registry keeps it."""
-
-    path: Path
-    digest: str  # of the compressed file
-    diff_id: str  # of the archive inside
-    size: int
-    unpacked: int
-
-
-@dataclass(frozen=True)
-class Image:
-    """A built image."""
-
-    archive: Path
-    digest: str
-    unpacked: int
-
-    @property
-    def reference(self) -> str:
-        """What an inventory names: the repository and the digest."""
-        return f"{NAME}@{self.digest}"
 
 
 # ---- wheels ----------------------------------------------------------------------------------------------------------
@@ -121,35 +94,18 @@ def _hash(*parts: bytes) -> str:
 
 
 def _tree_hash(folder: Path) -> str:
-    files = sorted(path for path in folder.rglob("*") if path.is_file() and "__pycache__" not in path.parts)
-    return _hash(*(str(path.relative_to(folder)).encode() + b"\0" + path.read_bytes() for path in files))
+    found = sorted(path for path in folder.rglob("*") if path.is_file() and "__pycache__" not in path.parts)
+    return _hash(*(str(path.relative_to(folder)).encode() + b"\0" + path.read_bytes() for path in found))
 
 
 def _base_archive() -> Path:
+    """Return the root file system: Debian's essential packages and Python, nothing that installs or serves."""
     recipe = json.dumps([SUITE, _PACKAGES, _CUSTOMIZE, APT_OPTIONS, DPKG_OPTIONS, EPOCH, apt_sources()])
     archive = paths.cache_folder() / "orders" / f"base-{_hash(recipe.encode())}.tar"
     with locked(paths.cache_folder() / "locks" / "orders-base"):
         if not archive.exists():
-            archive.parent.mkdir(parents=True, exist_ok=True)
-            build_base(archive)
+            debian.bootstrap(archive, "essential", _PACKAGES, _CUSTOMIZE, env={"SOURCE_DATE_EPOCH": str(EPOCH)})
     return archive
-
-
-def build_base(archive: Path) -> None:
-    """Make the root file system: Debian's essential packages and Python, nothing that installs or serves."""
-    temporary = archive.with_suffix(f".{os.getpid()}.tar")
-    try:
-        run(
-            *("mmdebstrap", "--quiet", "--variant=essential", f"--include={','.join(_PACKAGES)}"),
-            *(f"--aptopt={option}" for option in APT_OPTIONS),
-            *(f"--dpkgopt={option}" for option in DPKG_OPTIONS),
-            f'--customize-hook=chroot "$1" sh -e -c {shlex.quote(_CUSTOMIZE)}',
-            *(SUITE, str(temporary), *apt_sources()),
-            env={"SOURCE_DATE_EPOCH": str(EPOCH)},
-        )
-        run("mv", str(temporary), str(archive))
-    finally:
-        run("rm", "-f", str(temporary))
 
 
 @contextmanager
@@ -181,60 +137,49 @@ def _archive(root: Path, names: list[str]) -> bytes:
     return buffer.getvalue()
 
 
-def _layer(content: bytes, blobs: Path) -> Layer:
-    compressed = gzip.compress(content, compresslevel=6, mtime=0)
-    digest = hashlib.sha256(compressed).hexdigest()
-    path = blobs / digest
-    path.write_bytes(compressed)
-    diff_id = f"sha256:{hashlib.sha256(content).hexdigest()}"
-    return Layer(path, f"sha256:{digest}", diff_id, len(compressed), len(content))
-
-
-def _blob(content: Any, blobs: Path, media_type: str) -> dict[str, Any]:  # noqa: ANN401
-    data = json.dumps(content, sort_keys=True, separators=(",", ":")).encode()
+def _blob(data: bytes, blobs: Path, kind: str) -> dict[str, Any]:
+    """Store a part of the image, and return its descriptor."""
     digest = hashlib.sha256(data).hexdigest()
     (blobs / digest).write_bytes(data)
-    return {"mediaType": media_type, "digest": f"sha256:{digest}", "size": len(data)}
+    return {"mediaType": f"application/vnd.oci.image.{kind}", "digest": f"sha256:{digest}", "size": len(data)}
+
+
+def _json(content: object) -> bytes:
+    return json.dumps(content, sort_keys=True, separators=(",", ":")).encode()
 
 
 # ---- the image -------------------------------------------------------------------------------------------------------
 
 
-def build(archive: Path | None = None) -> Image:
-    """Return the image in an OCI archive, and build it first if the archive does not exist.
-
-    By default, the archive is in the cache, with a hash of the image's sources in its name.
-    """
+def build() -> Path:
+    """Return the image's OCI archive in the cache, and build it if needed. Its name has a hash of the sources."""
     requirements = paths.APP / "requirements.txt"
     base = _base_archive()
     key = _hash(
         *(base.name.encode(), requirements.read_bytes(), Path(__file__).read_bytes()),
         *(_tree_hash(paths.APP / part).encode() for part in ("src", "migrations")),
     )
-    archive = archive or paths.cache_folder() / "orders" / f"image-{key}.tar"
+    archive = paths.cache_folder() / "orders" / f"image-{key}.tar"
     with locked(paths.cache_folder() / "locks" / f"orders-{key}"):
         if not archive.exists():
             with tempfile.TemporaryDirectory(prefix="orders-image-") as folder:
                 layout = Path(folder)
                 _write(layout, base, site_packages(requirements))
-                names = sorted(path.name for path in layout.iterdir())
-                temporary = archive.with_suffix(f".{os.getpid()}")
-                temporary.write_bytes(_archive(layout, names))
-                temporary.replace(archive)
-    return _read(archive)
+                files.replace(archive, _archive(layout, sorted(path.name for path in layout.iterdir())))
+    return archive
 
 
 def _write(folder: Path, base: Path, packages: Path) -> None:
     blobs = folder / "blobs" / "sha256"
     blobs.mkdir(parents=True)
-    layers = [_layer(base.read_bytes(), blobs)]
+    layers = [base.read_bytes()]
     with _root(base) as root:
         home = root / "opt" / NAME
         home.mkdir()
         shutil.copytree(packages, home / "lib", ignore=shutil.ignore_patterns("__pycache__"))
         run("chroot", str(root), "python3", "-B", "-c", _LOAD)
         run("chroot", str(root), "sh", "-e", "-c", f"{_COMPILE} /opt/{NAME}/lib")
-        layers.append(_layer(_archive(root, [f"opt/{NAME}/lib"]), blobs))
+        layers.append(_archive(root, [f"opt/{NAME}/lib"]))
         for part in ("src", "migrations"):
             shutil.copytree(paths.APP / part, home / part, ignore=shutil.ignore_patterns("__pycache__"))
         command = home / "bin" / NAME
@@ -242,11 +187,11 @@ def _write(folder: Path, base: Path, packages: Path) -> None:
         command.write_text(_COMMAND, encoding="utf-8")
         command.chmod(0o755)
         run("chroot", str(root), "sh", "-e", "-c", f"{_COMPILE} /opt/{NAME}/src")
-        layers.append(_layer(_archive(root, [f"opt/{NAME}/{part}" for part in ("bin", "migrations", "src")]), blobs))
+        layers.append(_archive(root, [f"opt/{NAME}/{part}" for part in ("bin", "migrations", "src")]))
     home_path = f"/opt/{NAME}"
     created = "2025-01-01T00:00:00Z"
     config = {
-        "architecture": _MACHINES[platform.machine()],
+        "architecture": ARCHITECTURES[platform.machine()],
         "os": "linux",
         "created": created,
         "config": {
@@ -262,50 +207,37 @@ def _write(folder: Path, base: Path, packages: Path) -> None:
                 "PYTHONUNBUFFERED=1",
             ],
         },
-        "rootfs": {"type": "layers", "diff_ids": [layer.diff_id for layer in layers]},
+        "rootfs": {"type": "layers", "diff_ids": [f"sha256:{hashlib.sha256(layer).hexdigest()}" for layer in layers]},
         "history": [{"created": created, "created_by": "freehold.app_image"} for _ in layers],
     }
     manifest = {
         "schemaVersion": 2,
         "mediaType": "application/vnd.oci.image.manifest.v1+json",
-        "config": _blob(config, blobs, "application/vnd.oci.image.config.v1+json"),
-        "layers": [
-            {"mediaType": "application/vnd.oci.image.layer.v1.tar+gzip", "digest": layer.digest, "size": layer.size}
-            for layer in layers
-        ],
+        "config": _blob(_json(config), blobs, "config.v1+json"),
+        "layers": [_blob(gzip.compress(one, compresslevel=6, mtime=0), blobs, "layer.v1.tar+gzip") for one in layers],
     }
-    entry = _blob(manifest, blobs, "application/vnd.oci.image.manifest.v1+json")
-    entry["annotations"] = {
-        "org.opencontainers.image.ref.name": NAME,
-        "freehold.unpacked": str(sum(x.unpacked for x in layers)),
-    }
+    entry = _blob(_json(manifest), blobs, "manifest.v1+json")
+    entry["annotations"] = {"org.opencontainers.image.ref.name": NAME}
     (folder / "oci-layout").write_text('{"imageLayoutVersion":"1.0.0"}', encoding="utf-8")
     index = {"schemaVersion": 2, "manifests": [entry]}
     (folder / "index.json").write_text(json.dumps(index, sort_keys=True), encoding="utf-8")
 
 
-def _read(path: Path) -> Image:
+def _reference(path: Path) -> str:
+    """Return what an inventory names: the repository and the digest of the image in an archive."""
     with tarfile.open(path) as archive:
         index = archive.extractfile("index.json")
         if index is None:
             raise LabError(f"{path} is not an OCI archive. Remove it, then try again.")
         (entry,) = json.load(index)["manifests"]
-    return Image(path, entry["digest"], int(entry["annotations"]["freehold.unpacked"]))
+    return f"{NAME}@{entry['digest']}"
 
 
-def publish(image: Image, state: Path) -> None:
-    """Tell whose state it is which image is the newest: its reference in images.json, its archive by a link."""
-    artifacts = state / "artifacts"
-    artifacts.mkdir(parents=True, exist_ok=True)
-    link = artifacts / f"{NAME}.new"
-    link.unlink(missing_ok=True)
-    link.symlink_to(image.archive)
-    link.replace(artifacts / f"{NAME}.tar")
-    file = state / "images.json"
-    images = json.loads(file.read_text(encoding="utf-8")) if file.exists() else {}
-    temporary = file.with_suffix(".new")
-    temporary.write_text(json.dumps({**images, NAME: image.reference}, sort_keys=True) + "\n", encoding="utf-8")
-    temporary.replace(file)
+def publish(archive: Path, state: Path) -> None:
+    """Record the newest image in a state folder: its reference in images.json, and a link to its archive."""
+    files.link(state / "artifacts" / f"{NAME}.tar", archive)
+    images = files.read_json(state / "images.json") | {NAME: _reference(archive)}
+    files.replace(state / "images.json", json.dumps(images, sort_keys=True) + "\n")
 
 
 def main() -> int:
@@ -320,7 +252,7 @@ def main() -> int:
         help="state folder that gets the image (default: that of the lab)",
     )
     arguments = parser.parse_args()
-    image = build()
-    publish(image, arguments.state)
-    print(image.reference)
+    archive = build()
+    publish(archive, arguments.state)
+    print(_reference(archive))
     return 0

@@ -24,7 +24,7 @@ def access_token(inventory: str) -> str:
         TokenError: the identity provider does not answer, or refuses.
     """
     names = ("topology_issuer", "topology_state_dir", "keycloak_smoke_secret", "topology_application")
-    found = next(iter(playbooks.variables(inventory, "identity", *names).values()))
+    found = playbooks.first(inventory, "identity", *names)
     if not found["topology_application"]:
         raise TokenError(f"This token is for the sample shop, and sample_shop_enabled is false in {inventory}.")
     authority = Path(found["topology_state_dir"], "pki", "ca.crt")

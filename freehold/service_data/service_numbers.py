@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
+from freehold import files
 from freehold.errors import UserError
 
 FILE = "service-numbers.json"
@@ -41,9 +42,7 @@ def record(services: Sequence[Mapping[str, Any]], folder: str) -> None:
     owners = {number: "" if name in current.values() else name for number, name in known.items()} | current
     if owners != known:
         Path(folder).mkdir(mode=0o700, parents=True, exist_ok=True)
-        temporary = Path(folder, f"{FILE}.new")
-        temporary.write_text(json.dumps(owners, indent=2, sort_keys=True) + "\n", encoding="utf-8")
-        temporary.replace(Path(folder, FILE))
+        files.replace(Path(folder, FILE), json.dumps(owners, indent=2, sort_keys=True) + "\n")
 
 
 def names(folder: str) -> set[str]:

@@ -33,8 +33,7 @@ class Backups:
 
     def __init__(self, inventory: str) -> None:
         self.inventory = inventory
-        found = playbooks.variables(inventory, "postgres[0]", "groups", *recovery_sheet.VARIABLES)
-        self.variables = next(iter(found.values()))
+        self.variables = playbooks.first(inventory, "postgres[0]", "groups", *recovery_sheet.VARIABLES)
         self.hosts: list[str] = self.variables["topology_backup_hosts"]
         self.with_registries = sorted({*self.hosts, *self.variables["groups"].get("registry", [])})
         self.state = Path(os.path.normpath(self.variables["topology_state_dir"]))
@@ -159,7 +158,7 @@ def show(inventory: str, *, as_json: bool) -> int:
         f"{name}: {place['error'] or 'no backup yet'}" for name, place in places.items() if not place["backups"]
     ]
     for line in (*errors, *problems):
-        notes.print(line, markup=False)
+        notes.print(line)
     return FAILED if problems else 0
 
 

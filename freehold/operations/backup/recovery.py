@@ -16,6 +16,7 @@ from freehold import paths
 from freehold.controller import controller_state, playbooks, secrets
 from freehold.controller.progress import notes, phase
 from freehold.controller.servers import choose, survey
+from freehold.controller.vault import PASSWORD_FILE, password_file
 from freehold.errors import UserError, WrongValueError
 from freehold.operations.backup import backups
 from freehold.operations.backup.recovery_sheet import Sheet
@@ -26,7 +27,6 @@ from freehold.operations.platform import up
 # Ansible reads the files of a folder in the order of their names, and the last value of a variable counts.
 OVERRIDES = "zz-recovered.yml"
 HEAD = "---\n# Written by `freehold recover` for the new servers. These values override those in other files.\n"
-PASSWORD_FILE = "ANSIBLE_VAULT_PASSWORD_FILE"  # noqa: S105  (the name of a variable)
 WARNING = "The old servers must be off for good: the new ones will write their backups to the same off-site storage."
 
 
@@ -71,16 +71,11 @@ def recover(file: Path, hosts: list[str], user: str, vip: str, confirm: str, *, 
         print(f"For further commands: export {PASSWORD_FILE}={shlex.quote(password)}")
 
 
-def _password_file(inventory: str) -> Path:
-    return Path(os.environ.get(PASSWORD_FILE) or Path.home() / f".freehold-{Path(inventory).name}").expanduser()
-
-
 def _check_inventory(sheet: Sheet) -> None:
     """Refuse an existing inventory of the same name that belongs to another platform."""
-    if (file := _password_file(sheet.inventory)).exists():
+    if (file := password_file(sheet.inventory)).exists():
         os.environ[PASSWORD_FILE] = str(file)
-    found = next(iter(playbooks.variables(sheet.inventory, "all[0]", "backup_passphrase").values()))
-    if str(found["backup_passphrase"]) != sheet.passphrase:
+    if str(playbooks.first(sheet.inventory, "all[0]", "backup_passphrase")["backup_passphrase"]) != sheet.passphrase:
         raise UserError(
             f"inventories/{sheet.inventory} has another backup_passphrase than the sheet. Use a new project."
         )
@@ -88,12 +83,12 @@ def _check_inventory(sheet: Sheet) -> None:
 
 def _check_key(sheet: Sheet) -> None:
     """Stop unless the inventory has the sheet's off-site storage. After a break-in, its own key has been revoked."""
-    found = next(iter(playbooks.variables(sheet.inventory, "all[0]", "backup_offsite", "backup_passphrase").values()))
+    found = playbooks.first(sheet.inventory, "all[0]", "backup_offsite", "backup_passphrase")
     if names := sheet.differences(Sheet.of(sheet.inventory, found)):
         raise UserError(
             f"backup_offsite in inventories/{sheet.inventory} differs from the sheet in {', '.join(names)}. Copy the "
             f"sheet's values into the vault, and run this command again. The vault's password is in "
-            f"{_password_file(sheet.inventory)}."
+            f"{password_file(sheet.inventory)}."
         )
 
 
@@ -112,7 +107,7 @@ def _unpack(inventory: str, content: dict[str, Any]) -> None:
     """Write the files of the old controller. Existing ones stay as they are."""
     is_new = not paths.inventory(inventory).exists()
     if is_new and content["passwords"]:
-        file, password = _password_file(inventory), content["passwords"][0]
+        file, password = password_file(inventory), content["passwords"][0]
         if file.exists() and file.read_bytes().strip() != base64.b64decode(password):
             raise UserError(f"{file} has another vault password. Set {PASSWORD_FILE} to the name of a new file.")
         controller_state.write(file.parent, {file.name: (0o600, password)})
@@ -131,15 +126,15 @@ def _move(wishes: new_inventory.Wishes, reports: list[dict[str, Any]]) -> None:
         raise UserError(f"{paths.short(folder)} is restored, and creates its own hosts. Continue without --hosts.")
     if len(old) != len(wishes.hosts):
         raise WrongValueError("hosts", f"must have a server for each of {', '.join(old)} (it has {len(wishes.hosts)})")
-    network = choose(wishes.hosts, [report["survey"]["networks"] for report in reports])
-    for name, reached, address, report in zip(old, wishes.hosts, network.addresses, reports, strict=True):
+    addresses = choose(wishes.hosts, [report["survey"]["networks"] for report in reports])
+    for name, reached, address, report in zip(old, wishes.hosts, addresses, reports, strict=True):
         size = new_inventory.size(report)
         size["memory_mb"] = min(size["memory_mb"], int(old[name]["memory_mb"]))
         login = {"ansible_host": reached, "ansible_user": wishes.user, "ansible_port": 22}
         _override(folder / "host_vars" / name, {"address": address, **login, **size})
-        notes.print(f"{name} is now {reached}.", markup=False)
+        notes.print(f"{name} is now {reached}.")
     vip, claim = wishes.vip or first["topology_vip"] or new_inventory.DNS, first["keepalived_claim"]
-    settings = new_inventory.variables(replace(wishes, vip=vip, claim=claim), network, reports, [])[0]
+    settings = new_inventory.variables(replace(wishes, vip=vip, claim=claim), addresses, reports, [])[0]
     resolvers = reports[0]["ansible_facts"]["ansible_dns"].get("nameservers", [])
     settings = {"topology_resolvers": resolvers} | settings
     _override(folder / "group_vars/all", {name: value for name, value in settings.items() if "topology_" in name})

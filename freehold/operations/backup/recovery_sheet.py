@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import hashlib
 import json
-import os
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass
 from pathlib import Path
@@ -12,6 +11,7 @@ from typing import Any, Self
 
 import yaml
 
+from freehold import files
 from freehold.errors import WrongValueError
 
 FILE, CONFIRMED = "recovery-sheet.yml", "recovery-sheet.confirmed"
@@ -70,8 +70,7 @@ class Sheet:
 
     def write(self, state: Path) -> Path:
         """Write the sheet into a state folder, and return its file."""
-        with os.fdopen(os.open(state / FILE, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "w") as file:
-            file.write(f"{HEAD}{yaml.safe_dump(asdict(self))}code: {self.code}\n")
+        files.replace(state / FILE, f"{HEAD}{yaml.safe_dump(asdict(self))}code: {self.code}\n", files.PRIVATE)
         return state / FILE
 
     def check(self, code: str) -> None:

@@ -40,7 +40,7 @@ def moment(text: str, parameter: str = "to") -> float:
 def confirmed(inventory: str, given: str, warning: str) -> str:
     """Return the name of the environment once the user has typed it."""
     name = Path(inventory).name
-    notes.print(warning, markup=False)
+    notes.print(warning)
     if not given and sys.stdin.isatty():
         given = click.prompt(f"To continue, type {name}", err=True)
     if given.strip() != name:
@@ -113,7 +113,8 @@ def volume(inventory: str, name: str, to: float, confirm: str) -> None:
     with phase("restore"):
         printed, error = service_volumes.ask(inventory, hosts[name], "restore", name, str(to))
         if error:
-            raise UserError(f"{hosts[name]}: {error}\nIf that has stopped its service, `make converge` starts it.")
+            converge = hint("converge", inventory=inventory)
+            raise UserError(f"{hosts[name]}: {error}\nIf that has stopped its service, `{converge}` starts it.")
     answer = json.loads(printed)
     print(f"The volume {name} has its files of {local(answer['restored'])}.")
     if answer["kept"]:

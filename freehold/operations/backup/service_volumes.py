@@ -3,17 +3,16 @@
 from __future__ import annotations
 
 import shlex
-from typing import Any
 
 from freehold.controller import playbooks
+from freehold.controller.hints import hint
 
 PROGRAM = "/usr/local/lib/freehold/replicas/volumes.py"
 
 
 def hosts(inventory: str) -> dict[str, str]:
     """Return the host of each volume."""
-    names = ("groups", "topology_services", "topology_needs")
-    found: dict[str, Any] = next(iter(playbooks.variables(inventory, "app[0]", *names).values()))
+    found = playbooks.first(inventory, "app[0]", "groups", "topology_services", "topology_needs")
     groups = {one["name"]: found["groups"].get(one["hosts"], []) for one in found["topology_services"]}
     return {
         name: host for name, users in found["topology_needs"]["used_by"]["volume"].items() for host in groups[users[0]]
@@ -31,7 +30,7 @@ def back_up(inventory: str) -> dict[str, dict[str, str]]:
     wanted, results = hosts(inventory), {}
     for host in sorted(set(wanted.values())):
         printed, error = ask(inventory, host, "back-up")
-        error = error or "This host does not have it yet. Run `make converge` first."
+        error = error or f"This host does not have it yet. Run `{hint('converge', inventory=inventory)}` first."
         results[host] = {
             f"volume-{name} buckets": "" if name in printed.split() else error
             for name in wanted

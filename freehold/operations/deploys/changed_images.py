@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from ansible.module_utils.parsing.convert_bool import boolean
-
 from freehold.controller import playbooks
 from freehold.controller.hints import hint
 from freehold.controller.progress import notes
@@ -31,7 +29,7 @@ class Deploy:
 
 def due(inventory: str) -> list[Deploy]:
     """Return the deploys that a valid inventory asks for, in the order of its services."""
-    following = [one for one in playbooks.services(inventory).values() if boolean(one["deploy_on_change"])]
+    following = [one for one in playbooks.services(inventory).values() if one["deploy_on_change"]]
     if not following:
         return []
     answers = playbooks.answers(inventory, history.HOSTS, "history").values()
@@ -46,9 +44,7 @@ def due(inventory: str) -> list[Deploy]:
                 deploy = hint(
                     "deploy", service=one["name"], image=one["image"], archive=one["archive"], inventory=inventory
                 )
-                notes.print(
-                    f"{one['name']} keeps {running}. If its `image` has changed, run once: {deploy}", markup=False
-                )
+                notes.print(f"{one['name']} keeps {running}. If its `image` has changed, run once: {deploy}")
         elif record["declared"][one["name"]] != one["image"]:
             groups.setdefault((one["image"], one["archive"]), []).append(one["name"])
     for image, archive in groups:

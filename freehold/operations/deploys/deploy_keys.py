@@ -78,6 +78,6 @@ def main() -> int:
     try:
         receive(*sys.argv[1:])
     except UserError as error:
-        notes.print(str(error), markup=False)
+        notes.print(str(error))
         return error.status
     return 0

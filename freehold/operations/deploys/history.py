@@ -57,7 +57,7 @@ def read(inventory: str) -> dict[str, History]:
     record = next((answer for answer in answers.values() if "histories" in answer), None)
     if record is None:
         for host, answer in answers.items():
-            notes.print(f"{host}: {answer.get('msg', 'does not answer')}", markup=False)
+            notes.print(f"{host}: {answer.get('msg', 'does not answer')}")
         unreachable = all(answer.get("unreachable") for answer in answers.values())
         raise (NoAnswerError if unreachable else UserError)("The history of the services cannot be read.")
     images: dict[str, str] = record["images"]
@@ -80,4 +80,4 @@ def _print(inventory: str, histories: dict[str, History]) -> None:
         if history.previous:
             deploy = hint("deploy", service=name, image=history.previous, inventory=inventory)
             lines.append(f"  to restore the previous image: {deploy}")
-    console.print("\n".join(lines), markup=False)
+    console.print("\n".join(lines))

@@ -63,7 +63,7 @@ def show(inventory: str, *, as_json: bool) -> None:
         print(json.dumps([asdict(ban) for ban in found], indent=2))
         return
     lines = [f"{ban.address:<18} {ban.seconds_left:>7} s left   ban number {ban.count}" for ban in found]
-    console.print("\n".join(lines) or "No address is banned.", markup=False, highlight=False)
+    console.print("\n".join(lines) or "No address is banned.")
 
 
 def lift(inventory: str, address: str) -> None:
@@ -80,4 +80,4 @@ def lift(inventory: str, address: str) -> None:
     answers = edge_hosts.run(inventory, ended.replace("NOW", "'$(date +%s)'"))
     if refused := [f"{host}: {printed.strip()}" for host, printed in answers.items() if printed.strip()]:
         raise UserError(f"The ban was not lifted on {'; '.join(refused)}")
-    console.print(f"Lifted the ban of {client}.", markup=False, highlight=False)
+    console.print(f"Lifted the ban of {client}.")

@@ -20,7 +20,7 @@ def run(inventory: str, script: str, *, everywhere: bool = False) -> dict[str, s
         done = dict(zip(log_ins, pool.map(lambda log_in: ssh.ask(log_in, remote), log_ins.values()), strict=True))
     failed = [host for host, one in done.items() if one.returncode]
     for host in failed:
-        notes.print(f"{host}: {(done[host].stderr or done[host].stdout).strip()}", markup=False)
+        notes.print(f"{host}: {(done[host].stderr or done[host].stdout).strip()}")
     if len(failed) == len(done) or (failed and everywhere):
         raise ssh.no_answer(f"The command failed on {', '.join(failed)}.")
     return {host: one.stdout for host, one in done.items() if host not in failed}

@@ -30,4 +30,4 @@ def run(inventory: str, path: str, tag: str) -> None:
     script = f"systemctl is-active --quiet edge-cache || {{ echo {shlex.quote(NO_CACHE)}; exit 1; }}; "
     script += f"{shlex.join(['varnishadm', '-n', WORK, 'ban', *condition(path, tag)])} && sleep {SHORT_SECONDS}"
     hosts = edge_hosts.run(inventory, script, everywhere=True)
-    console.print(f"Purged on {', '.join(hosts)}.", markup=False, highlight=False)
+    console.print(f"Purged on {', '.join(hosts)}.")

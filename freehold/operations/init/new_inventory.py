@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import os
 import re
 import secrets as random
 import subprocess
@@ -14,11 +13,12 @@ from typing import Any
 
 import yaml
 
-from freehold import paths
+from freehold import files, paths
 from freehold.controller import playbooks, secrets
 from freehold.controller.hints import hint
 from freehold.controller.progress import notes
-from freehold.controller.servers import Network, check_free_address, choose, controller_networks, is_private, survey
+from freehold.controller.servers import check_free_address, choose, controller_networks, is_private, survey
+from freehold.controller.vault import password_file
 from freehold.errors import UserError, WrongValueError
 from freehold.operations.init.alert_test import Mail, receiver, send
 
@@ -67,25 +67,25 @@ def create(wishes: Wishes) -> None:
         raise WrongValueError("inventory", f"must be the name of a new folder ({paths.short(folder)} exists)")
     reports = survey(wishes.hosts, wishes.user)
     networks = [report["survey"]["networks"] for report in reports]
-    network = choose(wishes.hosts, networks)
+    addresses = choose(wishes.hosts, networks)
     if wishes.vip != DNS and not wishes.claim:
-        check_free_address(wishes.vip, network.addresses, networks)
+        check_free_address(wishes.vip, addresses, networks)
     receivers = [receiver(wishes.alerts)] if wishes.alerts != "none" else []
-    settings, kept = variables(wishes, network, reports, receivers)
+    settings, kept = variables(wishes, addresses, reports, receivers)
     if receivers:
         send(receivers[0], wishes.mail, wishes.domain or wishes.inventory)
-        notes.print(f"Sent a test alert to {wishes.alerts}.", markup=False)
-    texts = {"hosts.yml": hosts(wishes, network, reports), "group_vars/all/main.yml": _with_common(settings)}
+        notes.print(f"Sent a test alert to {wishes.alerts}.")
+    texts = {"hosts.yml": hosts(wishes, addresses, reports), "group_vars/all/main.yml": _with_common(settings)}
     password = _vault(folder, wishes.inventory, secrets.random_values(with_sample=wishes.sample_shop) | kept)
     for name, text in texts.items():
         (folder / name).write_text(text, encoding="utf-8")
-    _tell(wishes, network, password)
+    _tell(wishes, addresses, password)
 
 
-def hosts(wishes: Wishes, network: Network, reports: list[dict[str, Any]]) -> str:
+def hosts(wishes: Wishes, addresses: list[str], reports: list[dict[str, Any]]) -> str:
     """Return the content of hosts.yml: that of the example with other servers."""
     lines = []
-    for number, (reached, address, report) in enumerate(zip(wishes.hosts, network.addresses, reports, strict=True)):
+    for number, (reached, address, report) in enumerate(zip(wishes.hosts, addresses, reports, strict=True)):
         server = {
             "zone": ZONES[number % len(ZONES)],
             "address": address,
@@ -129,7 +129,7 @@ def _in_a_line(value: object) -> str:
 
 
 def variables(
-    wishes: Wishes, network: Network, reports: list[dict[str, Any]], receivers: list[dict[str, Any]]
+    wishes: Wishes, addresses: list[str], reports: list[dict[str, Any]], receivers: list[dict[str, Any]]
 ) -> tuple[dict[str, Any], dict[str, Any]]:
     """Return the settings for all hosts, and what belongs into the vault."""
     has_vip = wishes.vip != DNS
@@ -166,35 +166,26 @@ def variables(
 
 def _vault(folder: Path, inventory: str, kept: dict[str, Any]) -> Path:
     """Write the encrypted secrets, and return the file with the vault's password."""
-    given = os.environ.get("ANSIBLE_VAULT_PASSWORD_FILE", "")
-    password = Path(given or Path.home() / f".freehold-{inventory}").expanduser()
+    password = password_file(inventory)
     if not password.exists():
-        with os.fdopen(os.open(password, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w") as file:
-            file.write(random.token_urlsafe() + "\n")
+        files.replace(password, random.token_urlsafe() + "\n", files.PRIVATE)
     vault = folder / "group_vars" / "all" / "vault.yml"
     vault.parent.mkdir(parents=True)
     command = ["ansible-vault", "encrypt", "--output", str(vault), "-"]
-    text = secrets.as_yaml(kept)
-    done = subprocess.run(
-        command,
-        input=text,
-        capture_output=True,
-        text=True,
-        check=False,
-        env=playbooks.environment(ANSIBLE_VAULT_PASSWORD_FILE=str(password)),
-    )
+    env = playbooks.environment(ANSIBLE_VAULT_PASSWORD_FILE=str(password))
+    done = subprocess.run(command, input=secrets.as_yaml(kept), capture_output=True, text=True, check=False, env=env)
     if done.returncode:
         raise UserError(f"{paths.short(vault)} could not be encrypted: {done.stderr.strip()}")
     return password
 
 
-def _tell(wishes: Wishes, network: Network, password: Path) -> None:
+def _tell(wishes: Wishes, addresses: list[str], password: Path) -> None:
     """Print what was written and what comes next."""
     folder = paths.short(paths.inventory(wishes.inventory))
     goal = ", ".join(wishes.hosts) if wishes.vip == DNS else wishes.vip
     lines = [
         f"{folder} describes {len(wishes.hosts)} servers.",
-        f"They connect to each other through {', '.join(network.addresses)}.",
+        f"They connect to each other through {', '.join(addresses)}.",
         f"If some of them can fail together, give them the same `zone` in {folder}/hosts.yml.",
         f"{password} has the password of {folder}/group_vars/all/vault.yml. Back up both files elsewhere.",
     ]

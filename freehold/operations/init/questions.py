@@ -63,9 +63,10 @@ def ask(given: Mapping[str, str | None], *, sample_shop: bool = True) -> Wishes:
 def virtual_ip(text: str) -> str:
     """Return an address, or `dns`."""
     vip = text.strip().lower()
-    if vip != DNS and not _is_address(vip):
-        raise WrongValueError("vip", f"must be an IPv4 address, or dns (it is {vip})")
-    return vip
+    try:
+        return vip if vip == DNS else str(ipaddress.IPv4Address(vip))
+    except ValueError:
+        raise WrongValueError("vip", f"must be an IPv4 address, or dns (it is {vip})") from None
 
 
 def _claim(given: Mapping[str, str | None], vip: str) -> str:
@@ -84,14 +85,6 @@ def _claim(given: Mapping[str, str | None], vip: str) -> str:
     if not program.is_file():
         raise WrongValueError("claim", f"must be hetzner, or a program on this machine ({claim} is not a file)")
     return str(program)
-
-
-def _is_address(text: str) -> bool:
-    try:
-        ipaddress.IPv4Address(text)
-    except ValueError:
-        return False
-    return True
 
 
 def _given(given: Mapping[str, str | None], name: str, question: str, default: str | None = None) -> str:

@@ -29,11 +29,10 @@ BOOTED = "systemctl show --property=UserspaceTimestamp --value --timestamp=unix;
 SNAPSHOTS = "SFTP cannot show this. Check that its server makes snapshots that the user of the backups cannot delete"
 QUOTAS = ("patroni_default_quota_mb", "swift_default_quota_mb", "rabbitmq_queue_quota_mb")
 VARIABLES = (
-    *("zone", "group_names", "fleet_provider", "topology_url", "topology_tier_networks", "topology_application"),
-    *("alertmanager_receivers", "alertmanager_dead_mans_switch_url", "haproxy_ban_after", "base_automatic_updates"),
-    *("keycloak_sign_up", "keycloak_operators_second_factor", "keycloak_own_audiences"),
+    *("fleet_provider", "topology_url", "topology_tier_networks", "topology_application", "base_automatic_updates"),
+    *("haproxy_ban_after", "keycloak_sign_up", "keycloak_operators_second_factor", "keycloak_own_audiences"),
     *QUOTAS,
-    *recovery_sheet.VARIABLES,
+    *status.VARIABLES,
 )
 
 Hosts = Mapping[str, Mapping[str, Any]]
@@ -59,8 +58,8 @@ class Check:
 
 def show(inventory: str, *, as_json: bool) -> int:
     """Print the result of each check, and return the exit status."""
-    found, hosts = status.read(inventory), playbooks.variables(inventory, "all", *VARIABLES)
-    first = next(iter(hosts.values()))
+    hosts = playbooks.variables(inventory, "all", *VARIABLES)
+    found, first = status.read(inventory, hosts), next(iter(hosts.values()))
     checks = [
         Check("health", "; ".join([*found.problems, *(f"the alert {name} fires" for name in found.alerts or [])])),
         Check("certificate", _certificate(inventory, first["topology_url"])),
@@ -73,8 +72,8 @@ def show(inventory: str, *, as_json: bool) -> int:
         print(json.dumps({"ready": is_ready, "checks": [asdict(check) for check in checks]}, indent=2))
     else:
         for check in checks:
-            console.print(str(check), markup=False)
-        console.print(f"\n{PAGE} explains these checks, and lists those that only you can do.", markup=False)
+            console.print(str(check))
+        console.print(f"\n{PAGE} explains these checks, and lists those that only you can do.")
     return NO_ANSWER if found.exit_status == NO_ANSWER else 0 if is_ready else FAILED
 
 

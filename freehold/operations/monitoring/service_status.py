@@ -13,6 +13,7 @@ from freehold.errors import FAILED, NO_ANSWER
 from freehold.model.need import Need
 from freehold.model.needs import own_needs, read_needs
 from freehold.model.section import Place
+from freehold.model.volumes import mounts
 from freehold.operations.monitoring import status
 
 
@@ -58,7 +59,7 @@ def _utc(moment: float) -> str:
 
 
 def _volumes(service: dict[str, Any]) -> list[str]:
-    return list(dict.fromkeys(one.strip().partition(":")[0] for one in service.get("volumes", [])))
+    return list(dict.fromkeys(one.name for one in mounts(service.get("volumes", []))))
 
 
 def _add_volume(found: ServiceStatus, name: str, answers: status.Answers) -> None:
@@ -125,13 +126,13 @@ def show(inventory: str, name: str, *, as_json: bool) -> int:
             **found.needs,
         }
         for label, text in lines.items():
-            console.print(f"{label:<9} {text or 'none'}", markup=False)
+            console.print(f"{label:<9} {text or 'none'}")
         for volume, text in found.volumes.items():
-            console.print(f"volume    {volume}: {text}", markup=False)
+            console.print(f"volume    {volume}: {text}")
         for schedule, text in found.schedules.items():
-            console.print(f"schedule  {schedule}: {text}", markup=False)
+            console.print(f"schedule  {schedule}: {text}")
         for problem in found.problems:
-            console.print(f"wrong: {problem}", markup=False)
+            console.print(f"wrong: {problem}")
     if all(one.get("problem") for one in answers.values()):
         return NO_ANSWER
     return FAILED if found.problems else 0

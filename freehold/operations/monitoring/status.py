@@ -11,6 +11,7 @@ from typing import Any
 
 from rich.table import Table
 
+from freehold import files
 from freehold.controller import playbooks
 from freehold.controller.progress import console
 from freehold.errors import FAILED, NO_ANSWER
@@ -28,6 +29,10 @@ HEARTBEAT = "DeadMansSwitch"
 # The version of each package that Freehold's patches are written for.
 PATCHED = {"patroni": "4.0.7", "rabbitmq-server": "4.0.5"}
 PATCHES_PAGE = "docs/reference/upstream-patches.md"
+VARIABLES = (
+    *("address", "zone", "group_names", "topology_vip", "topology_ports", "alertmanager_receivers", SWITCH),
+    *recovery_sheet.VARIABLES,
+)
 
 Answers = dict[str, dict[str, Any]]
 
@@ -95,7 +100,7 @@ class Status:
 
 def show(inventory: str, *, as_json: bool = False) -> int:
     """Print the status of an inventory's hosts and return the exit status."""
-    status = read(inventory)
+    status = read(inventory, playbooks.variables(inventory, "all", *VARIABLES))
     if as_json:
         print(json.dumps({"healthy": not status.problems, **asdict(status)}, indent=2))
     else:
@@ -103,15 +108,13 @@ def show(inventory: str, *, as_json: bool = False) -> int:
     return status.exit_status
 
 
-def read(inventory: str) -> Status:
-    """Return what the hosts of an inventory report."""
-    names = ("address", "zone", "group_names", "topology_vip", "topology_state_dir", "alertmanager_receivers")
-    variables = playbooks.variables(inventory, "all", *names, "topology_ports", SWITCH, *recovery_sheet.VARIABLES)
+def read(inventory: str, variables: Answers) -> Status:
+    """Return what the hosts of an inventory report. `variables` has their `VARIABLES`."""
     first = next(iter(variables.values()))
     words = (SHOWN_UNITS, str(first["topology_ports"]["etcd_client"]), first["topology_vip"])
     status = summarise(inventory, variables, ask(inventory, "status", *filter(None, words)))
     if status.idle_stores:
-        found = next(iter(playbooks.variables(inventory, "app[0]", "topology_unused_stores").values()))
+        found = playbooks.first(inventory, "app[0]", "topology_unused_stores")
         needed = set(status.idle_stores) - {store["name"] for store in found["topology_unused_stores"]}
         status.problems += [f"{store} is needed, but not started. Run a converge." for store in sorted(needed)]
     return status
@@ -170,7 +173,6 @@ def _answer(answer: dict[str, Any]) -> dict[str, Any]:
 
 def _host(variables: dict[str, Any], answer: dict[str, Any]) -> Host:
     units = answer.get("units", {})
-    updates = answer.get("updates", "")
     return Host(
         zone=str(variables["zone"]),
         address=str(variables["address"]),
@@ -178,7 +180,7 @@ def _host(variables: dict[str, Any], answer: dict[str, Any]) -> Host:
         groups=variables["group_names"],
         versions=dict(sorted(answer.get("versions", {}).items())),
         units=units if isinstance(units, dict) else {"units": units},
-        updates=updates,
+        updates=answer.get("updates", ""),
     )
 
 
@@ -330,15 +332,12 @@ def _unless_one(what: str, found: list[str]) -> list[str]:
 
 def _skipped(state: str) -> dict[str, str]:
     """Return what an environment runs without, and why; nothing if its folder or the list is not on this machine."""
-    file = Path(state, "artifacts", "skipped.json")
-    if not state or not file.exists():
-        return {}
-    skipped: dict[str, str] = json.loads(file.read_text())
-    return skipped
+    return files.read_json(Path(state, "artifacts", "skipped.json")) if state else {}
 
 
 def _print(status: Status) -> None:
     console.print(_table(status))
+    data_hosts = sum("postgres" in host.groups for host in status.hosts.values())
     leaders = {name: ", ".join(hosts) or "none" for name, hosts in status.leaders.items()}
     lines = {
         "virtual IP": status.vip and f"{status.vip} on {', '.join(status.vip_hosts) or 'no host'}",
@@ -355,7 +354,7 @@ def _print(status: Status) -> None:
         "alert receivers": ", ".join(status.alert_receivers) or NO_RECEIVERS,
         "dead man's switch": "set" if status.has_dead_mans_switch else NO_SWITCH,
         "backups": status.backups,
-        "failover": "none: all data is on one host" if len(_data_hosts(status)) == 1 else "",
+        "failover": "none: all data is on one host" if data_hosts == 1 else "",
         "packages to update": ", ".join(f"{name} {host.updates}" for name, host in status.hosts.items() if host.updates)
         or "none",
         "hosts to restart": "; ".join(f"{name}: {', '.join(why)}" for name, why in status.restarts.items()),
@@ -363,15 +362,11 @@ def _print(status: Status) -> None:
     }
     for name, text in lines.items():
         if text:
-            console.print(f"{name:<22} {text}", markup=False)
+            console.print(f"{name:<22} {text}")
     for name, reason in status.skipped.items():
-        console.print(f"skipped: {name}: {reason}", markup=False)
+        console.print(f"skipped: {name}: {reason}")
     for problem in status.problems:
-        console.print(f"wrong: {problem}", markup=False)
-
-
-def _data_hosts(status: Status) -> list[str]:
-    return [name for name, host in status.hosts.items() if "postgres" in host.groups]
+        console.print(f"wrong: {problem}")
 
 
 def _table(status: Status) -> Table:

@@ -26,5 +26,5 @@ def converge(inventory: str) -> None:
 def deploy_changed(inventory: str, deploys: list[changed_images.Deploy]) -> None:
     """Deploy each image, one after the other."""
     for deploy in deploys:
-        console.print(f"Deploying {deploy.image} to {', '.join(deploy.services)}.", markup=False)
+        console.print(f"Deploying {deploy.image} to {', '.join(deploy.services)}.")
         playbooks.play(inventory, "deploy", variables=deploy.variables)

@@ -354,8 +354,8 @@ class TierScaler:
         """Run scale.yml and return its error. An unreachable host does not fail the run for the others."""
         try:
             with phase("scale") as current:
-                more = json.dumps({self.tier.variable: number - self.others, "hosts_recorded": True})
-                playbooks.run("scale", self.inventory, current, self.state / "log" / f"{log}.log", "-e", more)
+                more = playbooks.extra_variables({self.tier.variable: number - self.others, "hosts_recorded": True})
+                playbooks.run("scale", self.inventory, current, self.state / "log" / f"{log}.log", *more)
         except CommandError as error:
             return str(error)
         return ""
@@ -387,9 +387,9 @@ class TierScaler:
 
     def _report(self, text: str) -> None:
         """Print a line, and write it to the journal of an ops host, next to the autoscaler's decisions."""
-        console.print(f"{time.strftime('%H:%M:%S')} {text}", markup=False, highlight=False, soft_wrap=True)
+        console.print(f"{time.strftime('%H:%M:%S')} {text}")
         for command in list(self._log_ins.values())[:1]:
-            ssh.ask(command, "logger", f"make autoscale: {' '.join(text.split())}", seconds=ANSWER_SECONDS)
+            ssh.ask(command, "logger", f"freehold autoscale: {' '.join(text.split())}", seconds=ANSWER_SECONDS)
 
 
 def run(inventory: str, state: Path) -> None:
@@ -408,7 +408,7 @@ def run(inventory: str, state: Path) -> None:
                 f"Another `{hint('autoscale', inventory=inventory)}` runs on this machine. "
                 "To stop it, first find its process: pgrep -af 'freehold autoscale'"
             ) from None
-        found = next(iter(playbooks.variables(inventory, "all", *(tier.policy for tier in TIERS)).values()))
+        found = playbooks.first(inventory, "all", *(tier.policy for tier in TIERS))
         scalers = [TierScaler(inventory, state, tier) for tier in TIERS if found[tier.policy]]
         if not scalers:
             raise playbooks.InventoryError(

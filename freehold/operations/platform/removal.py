@@ -27,7 +27,8 @@ def remove_lab(inventory: str) -> None:
 def remove_caches() -> None:
     """Remove images and downloads, unless another lab on this machine uses them."""
     lab = Lab(lab_name())
-    if others := _others(lab):
+    networks = podman("network", "ls", "--filter", "label=freehold.lab", "--format", "{{ .Name }}").split()
+    if others := sorted(name.removeprefix("freehold-") for name in networks if name != lab.network):
         raise UserError(
             f"The caches were kept, because other labs use them: {', '.join(others)}. Remove those labs first."
         )
@@ -37,8 +38,3 @@ def remove_caches() -> None:
             podman("rmi", "--force", *sorted(set(images)))
         lab.destroy()
         subprocess.run(["rm", "-rf", str(paths.cache_folder()), str(paths.project() / "build")], check=True)
-
-
-def _others(lab: Lab) -> list[str]:
-    names = podman("network", "ls", "--filter", "label=freehold.lab", "--format", "{{ .Name }}").split()
-    return sorted(name.removeprefix("freehold-") for name in names if name != lab.network)

@@ -18,7 +18,7 @@ from functools import cache, cached_property, partial
 from pathlib import Path
 from typing import Any
 
-from freehold import paths
+from freehold import files, paths
 from freehold.controller import playbooks, prerequisites, secrets
 from freehold.controller.background import ahead
 from freehold.controller.hints import hint
@@ -63,14 +63,14 @@ class Run:
     @cached_property
     def has_shop(self) -> bool:
         """Return whether the inventory runs the sample shop."""
-        services = next(iter(playbooks.variables(self.inventory, "app", "services").values()))["services"]
+        services = playbooks.first(self.inventory, "app", "services")["services"]
         # The inventory is validated later, with better messages.
         return any(isinstance(one, dict) and one.get("name") in shop.ORDER_SERVICES for one in services or [])
 
     @cached_property
     def shop_services(self) -> list[str]:
         """Return the services that run the shop's image."""
-        found = next(iter(playbooks.variables(self.inventory, "app[0]", "topology_services").values()))
+        found = playbooks.first(self.inventory, "app[0]", "topology_services")
         return [one["name"] for one in found["topology_services"] if one["name"] in shop.SERVICES]
 
     @property
@@ -87,7 +87,12 @@ class Run:
         """Return where a phase's output goes."""
         return self.state / "log" / f"{name}.log"
 
-    def phase(self, name: str, work: Callable[[Run, Phase], None]) -> None:
+    def play(self, name: str, current: Phase, **variables: object) -> list[str]:
+        """Run a playbook with the log of the phase, and return its hosts. False and empty variables are left out."""
+        given = playbooks.extra_variables({key: value for key, value in variables.items() if value})
+        return sorted(playbooks.run(name, self.inventory, current, self.log(current.name.replace(" ", "-")), *given))
+
+    def phase(self, name: str, work: Callable[[Run, Phase], object]) -> None:
         """Run one phase and record its duration."""
         with phase(name) as current:
             work(self, current)
@@ -109,15 +114,10 @@ def _base_image(run: Run, current: Phase) -> None:
 
 
 def _golden_images(run: Run, current: Phase) -> None:
-    hosts = playbooks.run("image", run.inventory, current, run.log("golden-images"))
-    built = sorted(host for host in hosts if host.startswith("build-"))
+    built = [host for host in run.play("image", current) if host.startswith("build-")]
     if built:
         run.from_cache = False
     current.text = f"built {', '.join(host.removeprefix('build-') for host in built)}" if built else "up to date"
-
-
-def _hosts(run: Run, current: Phase) -> None:
-    playbooks.run("lab", run.inventory, current, run.log("hosts"))
 
 
 def _secrets(run: Run, current: Phase) -> None:
@@ -143,22 +143,13 @@ def _artifacts(run: Run, current: Phase) -> None:
     command = [sys.executable, "-m", "freehold.artifacts", str(folder)]
     current.run(command, run.log("artifacts"), cwd=paths.project(), on_line=show)
     current.text = run.log("artifacts").read_text().strip().rpartition("\n")[2]
-    skipped: dict[str, str] = json.loads((folder / "skipped.json").read_text())
+    skipped = files.read_json(folder / "skipped.json")
     run.skipped += [{"name": name, "reason": reason} for name, reason in skipped.items()]
-
-
-def _validate(run: Run, current: Phase) -> None:
-    playbooks.run("validate", run.inventory, current, run.log("validate"))
 
 
 def _machines(run: Run, current: Phase) -> None:
     env = {**os.environ, "FREEHOLD_PREPARED": "1"}
     current.run(["vagrant", "up"], run.log("hosts"), env=env, cwd=paths.project() / "vagrant")
-
-
-def _preflight(run: Run, current: Phase) -> None:
-    recover = ("-e", "recover=true") if run.recovers else ()
-    playbooks.run("preflight", run.inventory, current, run.log("preflight"), *recover)
 
 
 def _site(run: Run, current: Phase) -> None:
@@ -167,31 +158,25 @@ def _site(run: Run, current: Phase) -> None:
         # Recorded before the services get their first image, so that an interrupted run still knows which one it was.
         shutil.copyfile(run.state / "images.json", deployed)
     # Until the deploy: an image may not know the settings of the next one.
-    deploying = [*run.shop_services] if run.deploys_shop and _images(run, "images") != _images(run, "deployed") else []
+    deploying = [*run.shop_services] if run.deploys_shop and _has_new_image(run) else []
     run.deploys = [] if run.recovers else changed_images.due(run.inventory)
     deploying += [name for deploy in run.deploys for name in deploy.services]
-    more = ("-e", json.dumps({"service_deploying": deploying})) if deploying else ()
-    recover = ("-e", "recover=true", "-e", json.dumps({"recover_as_of": run.as_of})) if run.recovers else ()
-    run.hosts = sorted(playbooks.run("site", run.inventory, current, run.log("site"), *more, *recover))
+    run.hosts = run.play("site", current, service_deploying=deploying, recover=run.recovers, recover_as_of=run.as_of)
 
 
-def _images(run: Run, name: str) -> dict[str, str]:
-    """Return the newest images (`images`), or those that were deployed last (`deployed`)."""
-    images: dict[str, str] = json.loads((run.state / f"{name}.json").read_text())
-    return images
+def _has_new_image(run: Run) -> bool:
+    """Return whether an image of the shop was built after the last deploy."""
+    return files.read_json(run.state / "images.json") != files.read_json(run.state / "deployed.json")
 
 
 def _deploy(run: Run, current: Phase) -> None:
     """Deploy the images that were built since the last deploy: site.yml only gives services their first image."""
-    deployed = run.state / "deployed.json"
-    built = _images(run, "images")
-    if _images(run, "deployed") == built:
+    if not _has_new_image(run):
         current.text = "nothing new"
         return
-    services = {"service": ",".join(run.shop_services), "image": built[shop.IMAGE]}
-    services["archive"] = str(run.state / "artifacts" / f"{shop.IMAGE}.tar")
-    playbooks.run("deploy", run.inventory, current, run.log("deploy"), "-e", json.dumps(services))
-    deployed.write_text(json.dumps(built) + "\n")
+    built, archive = files.read_json(run.state / "images.json"), run.state / "artifacts" / f"{shop.IMAGE}.tar"
+    run.play("deploy", current, service=",".join(run.shop_services), image=built[shop.IMAGE], archive=str(archive))
+    files.replace(run.state / "deployed.json", json.dumps(built) + "\n")
 
 
 def _smoke(run: Run, current: Phase) -> None:
@@ -238,7 +223,7 @@ def _prepare(run: Run) -> None:
         if run.has_local_secrets:
             run.phase("secrets", _secrets)
         run.phase("service image", _service_image)
-        run.phase("validate", _validate)
+        run.phase("validate", lambda _, current: run.play("validate", current))
         run.phase("artifacts", lambda _, current: wait_for_artifacts(current))
 
 
@@ -259,11 +244,11 @@ def up(inventory: str, *, recover: bool = False, as_of: int = 0) -> None:
     _prepare(run)
     if run.is_lab:
         run.phase("golden images", _golden_images)
-        run.phase("hosts", _hosts)
+        run.phase("hosts", lambda _, current: run.play("lab", current))
     else:
         if inventory == VAGRANT_INVENTORY:
             run.phase("hosts", _machines)
-        run.phase("preflight", _preflight)
+        run.phase("preflight", lambda _, current: run.play("preflight", current, recover=recover))
     run.phase("site", _site)
     if run.deploys_shop:
         run.phase("deploy", _deploy)
@@ -282,16 +267,14 @@ def _report(run: Run, seconds: float) -> None:
         "hosts": len(run.hosts),
         "skipped": run.skipped,
     }
-    file = paths.project() / "build" / "up.json"
-    file.parent.mkdir(exist_ok=True)
-    file.write_text(json.dumps(report, indent=2) + "\n")
+    files.replace(paths.project() / "build" / "up.json", json.dumps(report, indent=2) + "\n")
 
 
 @cache
 def _edge(inventory: str) -> dict[str, Any]:
     """Return how users reach the system."""
     names = ("topology_url", "haproxy_certificate", "haproxy_acme", "address", "ansible_host")
-    return next(iter(playbooks.variables(inventory, "edge", *names).values()))
+    return playbooks.first(inventory, "edge", *names)
 
 
 def _is_hidden(inventory: str) -> bool:
@@ -342,4 +325,4 @@ def _print_summary(run: Run, seconds: float) -> None:
     lines += [f"Secrets:             {state}/secrets.yml"] if run.has_local_secrets else []
     lines += [f"Skipped:             {skip['name']}: {skip['reason']}" for skip in run.skipped]
     lines += ["", f"Next: {'   '.join(next_ones)}"]
-    console.print("\n".join(lines), markup=False)
+    console.print("\n".join(lines))

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import time
 from dataclasses import dataclass
 from typing import Any
@@ -32,7 +31,7 @@ class Wishes:
 def look(inventory: str, variables: dict[str, object]) -> Plans:
     """Return the plan of each host, without changing one."""
     with phase("look for updates"):
-        answers = playbooks.answers(inventory, "all", "update", "--check", "-e", json.dumps(variables))
+        answers = playbooks.answers(inventory, "all", "update", "--check", *playbooks.extra_variables(variables))
     if silent := sorted(host for host, answer in answers.items() if answer.get("unreachable")):
         raise NoAnswerError(f"No host is updated while {', '.join(silent)} does not answer over SSH.")
     if failed := [f"{host}: {answer['msg']}" for host, answer in sorted(answers.items()) if answer.get("failed")]:
@@ -56,8 +55,13 @@ def describe(plan: dict[str, Any]) -> str:
 def _show(plans: Plans) -> bool:
     """Print the plans, and return whether one has something to do."""
     for host, plan in plans.items():
-        console.print(f"{host}: {describe(plan)}", markup=False)
+        console.print(f"{host}: {describe(plan)}")
     return any(plan["due"] or plan["unfinished"] for plan in plans.values())
+
+
+def restart(inventory: str, *, downtime: bool) -> None:
+    """Restart the platform on one host at a time, and install nothing."""
+    playbooks.play(inventory, "update", variables={"request": "restart", "install": False, "downtime": downtime})
 
 
 def update(inventory: str, wishes: Wishes, *, check: bool) -> None:
@@ -75,7 +79,7 @@ def update(inventory: str, wishes: Wishes, *, check: bool) -> None:
         request = {}
         waits = _show(look(inventory, variables))
         if waits and until and time.time() > until:
-            console.print(f"The time is up. To continue, run: {hint('update', inventory=inventory)}", markup=False)
+            console.print(f"The time is up. To continue, run: {hint('update', inventory=inventory)}")
             return
     if waits:
         raise UserError("The update has not removed the reasons above. Look at these hosts.")

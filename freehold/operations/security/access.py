@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import json
 
-from freehold.controller import audit, playbooks
-from freehold.controller.progress import notes
-from freehold.errors import NoAnswerError, UserError, WrongValueError
+from freehold.controller import audit, playbooks, ssh
+from freehold.controller.progress import notes, print_columns
+from freehold.errors import UserError, WrongValueError
 
 
 def matrix(inventory: str) -> list[dict[str, str]]:
@@ -27,10 +27,8 @@ def show(inventory: str, name: str, *, as_json: bool) -> None:
     if as_json:
         print(json.dumps(chosen, indent=2))
         return
-    chosen.insert(0, {key: key.upper() for key in rows[0]})
-    widths = {key: max(len(row[key]) for row in chosen) for key in ("type", "who", "kind", "name")}
-    for row in chosen:
-        print(*(row[key].ljust(width) for key, width in widths.items()), row["may"], sep="  ")
+    keys = ("type", "who", "kind", "name", "may")
+    print_columns([[key.upper() for key in keys], *([row[key] for key in keys] for row in chosen)])
 
 
 def invite(inventory: str, name: str) -> None:
@@ -42,13 +40,12 @@ def invite(inventory: str, name: str) -> None:
         known = ", ".join(emails) or "there is none"
         raise WrongValueError("name", f"must be in topology_operators with an email: {known} (it is {name})")
     audit.record(inventory, f"invited email={email}")
-    problem: UserError = NoAnswerError("No host of Keycloak answers over SSH. `freehold status` shows the hosts.")
+    problem: UserError = ssh.no_answer("No host of Keycloak answers over SSH.")
+    invited = playbooks.extra_variables({"invited": email})
     for host in sorted(hosts):
-        answer = playbooks.answers(inventory, host, "invite", f"--limit={host}", "-e", json.dumps({"invited": email}))[
-            host
-        ]
+        answer = playbooks.answers(inventory, host, "invite", f"--limit={host}", *invited)[host]
         if password := answer.get("temporary"):
-            notes.print(f"{email} can log in with this password, and must then choose another:", markup=False)
+            notes.print(f"{email} can log in with this password, and must then choose another:")
             print(password)
             return
         if not answer.get("unreachable"):

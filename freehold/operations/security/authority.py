@@ -8,6 +8,7 @@ from freehold.controller.hints import hint
 from freehold.controller.progress import console
 from freehold.errors import UserError
 from freehold.operations.deploys import changed_images
+from freehold.operations.platform import update
 
 STEPS = {
     "trust": "all components trust both authorities",
@@ -34,17 +35,14 @@ def replace(inventory: str, *, pause: bool, downtime: bool) -> None:
         if pause and number > 1:
             console.print(
                 f"{paths.short(folder / 'ca.crt')} has both authorities. Give it to the clients that trust the "
-                f"previous one, then run: {hint('replace-ca', inventory=inventory)}",
-                markup=False,
+                f"previous one, then run: {hint('replace-ca', inventory=inventory)}"
             )
             return
-        console.print(f"Step {number} of {len(names)}: {STEPS[step]}.", markup=False)
+        console.print(f"Step {number} of {len(names)}: {STEPS[step]}.")
         playbooks.play(inventory, "replace_ca", variables={"step": step})
         playbooks.play(inventory, "site")
-        # Parts load a new certificate while they run, but most read the authorities only at their start.
+        # Components load a new certificate while they run, but most read the authorities only at their start.
         if step != "sign":
-            playbooks.play(
-                inventory, "update", variables={"request": "restart", "install": False, "downtime": downtime}
-            )
+            update.restart(inventory, downtime=downtime)
     record.unlink()
-    console.print(f"The authority is replaced. Save the new one: {hint('backup', inventory=inventory)}", markup=False)
+    console.print(f"The authority is replaced. Save the new one: {hint('backup', inventory=inventory)}")

@@ -21,6 +21,7 @@ from freehold.locks import locked
 from freehold.operations.backup import backups, recovery_sheet
 from freehold.operations.backup.recovery_sheet import Sheet
 from freehold.operations.deploys import changed_images
+from freehold.operations.platform import update
 from freehold.sample import shop
 
 VARIABLE = "topology_rotation"
@@ -147,14 +148,14 @@ def _plan(inventory: str, vault: Vault) -> tuple[dict[str, dict[str, str]], dict
 def _logs_in_as_spare(inventory: str, services: list[dict[str, Any]], name: str, one: dict[str, str]) -> bool:
     """Return whether the settings of all services that use a password follow its rotation."""
     trial = changes("accept", {}, {name: {**one, "old": "old", "new": "new"}})
-    found = next(iter(playbooks.variables(inventory, "all[0]", "topology_services", given=trial).values()))
+    found = playbooks.first(inventory, "all[0]", "topology_services", given=trial)
     pairs = zip(services, found["topology_services"], strict=True)
     return all(now["settings"] != then["settings"] for now, then in pairs if name in now["secrets"])
 
 
 def _next_sheet(inventory: str, folder: Path, passphrase: str, code: str) -> Sheet | None:
     """Return the recovery sheet for a new passphrase once the user has it; None without off-site storage."""
-    variables = next(iter(playbooks.variables(inventory, "all[0]", *recovery_sheet.VARIABLES).values()))
+    variables = playbooks.first(inventory, "all[0]", *recovery_sheet.VARIABLES)
     if not variables["backup_offsite"]:
         return None
     if (folder / recovery_sheet.FILE).exists():  # the user may have copied it
@@ -178,7 +179,7 @@ def _begin(inventory: str, state: Path, code: str) -> None:
     changed_images.refuse_waiting(inventory)
     plan, kept = _plan(inventory, vault)
     for name, why in sorted(kept.items()):
-        console.print(f"{name} stays: {why}.", markup=False)
+        console.print(f"{name} stays: {why}.")
     if not plan:
         raise UserError(f"{paths.short(vault.file)} has no secret that can be replaced.")
     sheet = None
@@ -196,7 +197,7 @@ def _begin(inventory: str, state: Path, code: str) -> None:
 
 def _save_keys(inventory: str) -> None:
     """Take the vault to the off-site storage. Data that the new keys encrypt is there within a minute."""
-    if next(iter(playbooks.variables(inventory, "postgres[0]", "backup_offsite").values()))["backup_offsite"]:
+    if playbooks.first(inventory, "postgres[0]", "backup_offsite")["backup_offsite"]:
         backups.make(inventory, test=False)
 
 
@@ -212,13 +213,11 @@ def _steps(inventory: str, state: Path, code: str, *, downtime: bool) -> Vault:
         if not isinstance(rotation, dict) or rotation.get("step") not in steps:
             raise UserError(f"{VARIABLE} in {paths.short(vault.file)} must have a step: {', '.join(steps)}.")
         number = steps.index(rotation["step"]) + 1
-        console.print(f"Step {number} of {len(steps)}: {STEPS[rotation['step']]}.", markup=False)
+        console.print(f"Step {number} of {len(steps)}: {STEPS[rotation['step']]}.")
         playbooks.play(inventory, "site")
         if was_interrupted:
             # The interrupted run may have written files that no part has loaded, and this run found them unchanged.
-            playbooks.play(
-                inventory, "update", variables={"request": "restart", "install": False, "downtime": downtime}
-            )
+            update.restart(inventory, downtime=downtime)
             was_interrupted = False
         if rotation["step"] == "accept":
             _save_keys(inventory)
@@ -235,6 +234,5 @@ def rotate(inventory: str, code: str = "", *, downtime: bool = False) -> None:
         vault = _steps(inventory, state, code, downtime=downtime)
     console.print(
         f"The new secrets are in {paths.short(vault.file)}. Give it to the other operators, and save it: "
-        f"{hint('backup', inventory=inventory)}",
-        markup=False,
+        f"{hint('backup', inventory=inventory)}"
     )

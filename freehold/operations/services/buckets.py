@@ -17,7 +17,7 @@ def access(inventory: str, name: str) -> dict[str, str]:
     """
     names = ("all_buckets", "bucket_keys", "needs", "storage_hosts", "url", "state_dir")
     asked = (*(f"topology_{one}" for one in names), "haproxy_certificate", "haproxy_acme")
-    found = next(iter(playbooks.variables(inventory, "edge[0]", *asked).values()))
+    found = playbooks.first(inventory, "edge[0]", *asked)
     if not found["topology_storage_hosts"]:
         raise UserError(f"inventories/{inventory} has no buckets. Set swift_secret (docs/how-to/buckets.md).")
     backups = found["topology_needs"]["volume_buckets"]  # the edge does not forward them

@@ -56,7 +56,7 @@ COMMITTED = b"\nCOMMIT\n"
 class Database:
     """The database of a service, and its owner's login."""
 
-    inventory: str
+    log_ins: dict[str, list[str]]
     name: str
     owner: str
     password: str
@@ -64,20 +64,22 @@ class Database:
     @classmethod
     def of(cls, inventory: str, service: str) -> Database:
         """Return the database that a service needs."""
-        asked = playbooks.variables(inventory, "postgres[0]", "topology_needs", "logins", given={"logins": USERS})
-        found = next(iter(asked.values()))
+        hosts = playbooks.variables(
+            inventory, "postgres", "topology_needs", "logins", *ssh.VARIABLES, given={"logins": USERS}
+        )
+        found = next(iter(hosts.values()))
         names = {one: name for name, users in found["topology_needs"]["used_by"]["postgres"].items() for one in users}
         if service not in names:
             known = ", ".join(sorted(names)) or "there is none"
             raise WrongValueError("service", f"must have `needs.postgres`: {known} (it is {service})")
         owner = next(one["owner"] for one in found["topology_needs"]["databases"] if one["name"] == names[service])
         password = next(one["password"] for one in found["logins"] if one["name"] == owner)
-        return cls(inventory, names[service], owner, password)
+        return cls(ssh.log_ins(hosts), names[service], owner, password)
 
     def command(self, program: str, *arguments: str, terminal: bool = False) -> list[str]:
         """Return a command that runs one of PostgreSQL's clients. It works once."""
         variable = 'PGPASSWORD="{}"\n'.format(re.sub(r'["\\]', r"\\\g<0>", self.password))
-        for log_in in playbooks.log_ins(self.inventory, "postgres").values():
+        for log_in in self.log_ins.values():
             left = ssh.ask(log_in, shlex.join(["sudo", "sh", "-c", LEAVE_LOGIN]), variable)
             if not left.returncode:
                 client = [program, f"--username={self.owner}", f"--dbname={self.name}", *arguments]
@@ -123,12 +125,13 @@ def load(inventory: str, service: str, file: Path) -> None:
     first = next(chunks, b"")
     if not first or first.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
         raise UserError(f"{file} is {'in UTF-16' if first else 'empty'}. Write it with `pg_dump --file`.")
+    content: Iterator[bytes]
     if first.startswith(CUSTOM_FORMAT):
         client = ["pg_restore", "--single-transaction", "--no-owner", "--no-acl", "--no-comments"]
         content, sign = itertools.chain([first], chunks), b""
     else:
         client = ["psql", "--set=ON_ERROR_STOP=1", "--file=-"]
-        content, sign = itertools.chain(_transaction(file, first, chunks)), COMMITTED
+        content, sign = _transaction(file, first, chunks), COMMITTED
     database = Database.of(inventory, service)
     with tempfile.TemporaryFile() as printed:
         with subprocess.Popen(database.command(*client), stdin=subprocess.PIPE, stdout=printed, bufsize=0) as running:

@@ -69,10 +69,13 @@ def run(inventory: str, service: str, words: tuple[str, ...], schedule: str) -> 
         UserError: no host can run it.
     """
     job = ["now", service, schedule] if schedule else ["run", service, *(_command(words) or ANY_SHELL)]
-    group, answered = playbooks.service(inventory, service)["hosts"], False
+    hosts = playbooks.variables(inventory, "app", "topology_services", "group_names", *ssh.VARIABLES)
+    group, answered = playbooks.pick(next(iter(hosts.values()))["topology_services"], service)["hosts"], False
     file = shlex.quote(f"/etc/freehold/services/{service}/owner.json")
     is_ready = f"sudo test -e {file} -a ! -e /var/lib/freehold/update-unfinished"
-    for login in playbooks.log_ins(inventory, group).values():
+    for login in ssh.log_ins(
+        {host: one for host, one in hosts.items() if group in (*one["group_names"], "all")}
+    ).values():
         # A command whose connection breaks may have done its work, so it is never tried on a second host.
         if not (status := ssh.ask(login, is_ready).returncode):
             is_person = sys.stdin.isatty() and sys.stdout.isatty()
@@ -94,5 +97,5 @@ def in_container(inventory: str, host: str, container: str, program: str, words:
         status = ssh.attach(login, f"sudo podman exec --interactive {command}")
         if status != ssh.NOT_REACHED:
             return status
-        notes.print(f"{name} does not answer over SSH.", markup=False)
+        notes.print(f"{name} does not answer over SSH.")
     raise NoAnswerError("The command did not run.")

@@ -15,7 +15,7 @@ def remove(inventory: str, service: str, *, delete_data: bool, confirm: str) -> 
     Raises:
         UserError: the inventory still has the service, so nothing would be removed.
     """
-    found = next(iter(playbooks.variables(inventory, "app[0]", "topology_services", "topology_needs").values()))
+    found = playbooks.first(inventory, "app[0]", "topology_services", "topology_needs")
     is_listed = service in (one["name"] for one in found["topology_services"])
     if not delete_data:
         if is_listed:

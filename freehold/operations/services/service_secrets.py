@@ -14,6 +14,7 @@ from typing import Any
 from freehold import paths
 from freehold.controller import audit, playbooks, secrets
 from freehold.controller.hints import hint
+from freehold.controller.progress import print_columns
 from freehold.controller.vault import Vault
 from freehold.errors import UserError, WrongValueError
 from freehold.locks import locked
@@ -84,10 +85,7 @@ def show_all(inventory: str, service: str) -> None:
     if not rows:
         print(f"{service} has no secrets of its own." if service else "No service has secrets of its own.")
         return
-    rows.insert(0, ("service", "name", "version", "value", "since (UTC)", "by"))
-    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    for row in rows:
-        print("  ".join(map(str.ljust, row, widths)).rstrip())
+    print_columns([("service", "name", "version", "value", "since (UTC)", "by"), *rows])
 
 
 @dataclass(frozen=True)

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from freehold.controller import playbooks
 from freehold.operations.services.databases import Database
 from tests import ROOT
 from tests.support import watch
@@ -103,7 +104,8 @@ def test_an_upgrade_finds_the_code_that_it_would_run_as_superuser(site: Site, cr
 
 def test_the_shell_commands_of_a_dump_reach_only_postgresql(site: Site) -> None:
     """Programs on loopback and on other sockets trust whoever is on the host."""
-    owner = Database(site.inventory, "orders", "orders_owner", site.secret("orders_owner_database_password"))
+    log_ins = playbooks.log_ins(site.inventory, "postgres")
+    owner = Database(log_ins, "orders", "orders_owner", site.secret("orders_owner_database_password"))
     dump = r"""
       SELECT session_user;
       \! tail --lines=+3 /proc/net/dev | cut --delimiter=: --fields=1

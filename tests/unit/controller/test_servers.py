@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from freehold.controller.servers import Network, check_free_address, choose, controller_networks
+from freehold.controller.servers import check_free_address, choose, controller_networks
 from freehold.errors import UserError
 
 HOSTS = ["203.0.113.17", "198.51.100.18", "192.0.2.19"]
@@ -17,18 +17,18 @@ BRIDGE = "172.17.0.1/16"
     [
         pytest.param(
             [[f"{host}/24", BRIDGE, f"10.1.0.{number}/24"] for number, host in enumerate(HOSTS, 2)],
-            Network(["10.1.0.2", "10.1.0.3", "10.1.0.4"]),
+            ["10.1.0.2", "10.1.0.3", "10.1.0.4"],
             id="a private network",
         ),
         pytest.param(
             [[f"{host}/32", f"10.1.0.{number}/32"] for number, host in enumerate(HOSTS, 2)],
-            Network(["10.1.0.2", "10.1.0.3", "10.1.0.4"]),
+            ["10.1.0.2", "10.1.0.3", "10.1.0.4"],
             id="a private network that the provider routes",
         ),
-        pytest.param([[f"{host}/24", BRIDGE] for host in HOSTS], Network(HOSTS), id="public addresses alone"),
+        pytest.param([[f"{host}/24", BRIDGE] for host in HOSTS], HOSTS, id="public addresses alone"),
     ],
 )
-def test_servers_reach_each_other_by_the_nearest_way(networks: list[list[str]], expected: Network) -> None:
+def test_servers_reach_each_other_by_the_nearest_way(networks: list[list[str]], expected: list[str]) -> None:
     assert choose(HOSTS, networks) == expected
 
 

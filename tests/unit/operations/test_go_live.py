@@ -79,7 +79,7 @@ def test_the_user_checks_the_snapshots_of_sftp(
     listed = {"node-a": {"places": {"offsite": {"tested": time.time()}}}}
     backups = SimpleNamespace(hosts=[], ask=lambda *_: (listed, []), protection=lambda: Protection(state, "a reason"))
     monkeypatch.setattr(playbooks, "variables", lambda *_: {zone: given | {"zone": zone} for zone in "abc"})
-    monkeypatch.setattr(status, "read", lambda _: SimpleNamespace(problems=[], alerts=[], exit_status=0))
+    monkeypatch.setattr(status, "read", lambda *_: SimpleNamespace(problems=[], alerts=[], exit_status=0))
     monkeypatch.setattr(recovery_sheet, "gap", lambda _: "")
     monkeypatch.setattr(go_live, "Backups", lambda _: backups)
     for name in ("_certificate", "_reboots"):

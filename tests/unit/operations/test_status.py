@@ -12,7 +12,7 @@ import pytest
 import yaml
 
 from freehold import paths
-from freehold.controller import prerequisites
+from freehold.controller import playbooks, prerequisites
 from freehold.controller.progress import phase
 from freehold.dev import checks
 from freehold.operations.monitoring import probe, status
@@ -112,7 +112,8 @@ def test_programs_get_what_the_reference_promises(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """`status --json` prints each key of its table, and no other."""
-    monkeypatch.setattr(status, "read", lambda inventory: status.summarise(inventory, HOSTS, ANSWERS))
+    monkeypatch.setattr(status, "read", lambda inventory, hosts: status.summarise(inventory, hosts, ANSWERS))
+    monkeypatch.setattr(playbooks, "variables", lambda *_: HOSTS)
     assert status.show("lab", as_json=True) == 0
     printed = json.loads(capsys.readouterr().out)
     page = (paths.HOME / "docs/reference/commands.md").read_text(encoding="utf-8")
@@ -189,7 +190,8 @@ def test_patches_for_another_version_are_shown(
 ) -> None:
     """The exit status stays 0, because the manual recommends a newer RabbitMQ. ops1 has neither package."""
     found = status.summarise("lab", HOSTS, ANSWERS | {"data1": ANSWERS["data1"] | {"versions": versions}})
-    monkeypatch.setattr(status, "read", lambda _: found)
+    monkeypatch.setattr(status, "read", lambda *_: found)
+    monkeypatch.setattr(playbooks, "variables", lambda *_: HOSTS)
     assert status.show("lab") == 0
     line = " ".join(capsys.readouterr().out.split()).partition(" patches ")[2]
     assert line == (shown and f"{shown}. See {status.PATCHES_PAGE}")
