@@ -74,7 +74,7 @@ class Command(RichCommand):
             names = [one.opts[0] for one in self.params if isinstance(one, Option) and one.opts[0].startswith(short)]
             if len(names) != 1 or not short.startswith("--"):
                 raise
-            notes.print(f"{short} is deprecated. Write {names[0]}.", markup=False)
+            notes.print(f"{short} is deprecated. Write {names[0]}.")
             place = next(place for place, word in enumerate(args) if word.partition("=")[0] == short)
             return self.parse_args(ctx, [*args[:place], names[0] + args[place][len(short) :], *args[place + 1 :]])
 

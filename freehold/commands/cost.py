@@ -23,7 +23,6 @@ COMMANDS = Panel(OPERATE)
         ),
         Option(
             ["--orders"],
-            envvar="ORDERS",
             type=Number(0, 1),
             default=0.1,
             show_default=True,
@@ -31,13 +30,7 @@ COMMANDS = Panel(OPERATE)
             help="Share of the requests that are orders, from 0 to 1.",
         ),
         Option(
-            ["--answer-kb"],
-            envvar="ANSWER_KB",
-            type=Number(0),
-            default=1,
-            show_default=True,
-            example="1",
-            help="Size of a response in KB.",
+            ["--answer-kb"], type=Number(0), default=1, show_default=True, example="1", help="Size of a response in KB."
         ),
         INVENTORY,
     ],
@@ -56,8 +49,8 @@ def _cost(inventory: str, requests: float, orders: float, answer_kb: float) -> N
         # Without a default, the command also works outside a project.
         Option(
             ["--inventory"],
-            envvar="INVENTORY",
             type=INVENTORY.type,
+            default=None,
             example="production",
             help="Inventory whose `fleet_aws_region` to download. Without one, the region is us-east-1.",
         ),

@@ -19,20 +19,17 @@ _ACTION = Argument(
     is_usual=False,
     help="Always report.",
 )
-_LIFT = Option(["--lift"], envvar="LIFT", default="", example="192.0.2.7", help="Address whose ban ends.")
+_LIFT = Option(["--lift"], example="192.0.2.7", help="Address whose ban ends.")
 _PATH = Option(
     ["--path"],
     envvar="URL_PATH",
     type=Text("path", r"(/[A-Za-z0-9._~!$&()*+,;=:@%/-]*)?", "be the path of a URL, without a query"),
-    default="",
     example="/v1/products/*",
     help="Path of the responses, with any query. * is any text.",
 )
 _TAG = Option(
     ["--tag"],
-    envvar="TAG",
     type=Text("tag", r"[A-Za-z0-9._:/=-]*", "contain only letters, digits and ._:/=-"),
-    default="",
     example="catalogue",
     is_usual=False,
     help="Word in the header Cache-Tag of the responses.",

@@ -13,19 +13,18 @@ COMMANDS = Panel(MAINTAIN)
 @COMMANDS.command(
     "update",
     params=[
-        Option(["--check"], envvar="CHECK", is_flag=True, help="Only show what waits."),
-        Option(["--security"], envvar="SECURITY", is_flag=True, help="Install only security updates."),
+        Option(["--check"], is_flag=True, help="Only show what waits."),
+        Option(["--security"], is_flag=True, help="Install only security updates."),
         Option(
             ["--minutes"],
-            envvar="MINUTES",
             type=Number(0),
             default=0,
             example="60",
             is_usual=False,
             help="Start no further host after this many minutes.",
         ),
-        Option(["--restart"], envvar="RESTART", is_flag=True, help="Restart the platform on every host in any case."),
-        Option(["--reboot"], envvar="REBOOT", is_flag=True, help="Reboot every host in any case."),
+        Option(["--restart"], is_flag=True, help="Restart the platform on every host in any case."),
+        Option(["--reboot"], is_flag=True, help="Reboot every host in any case."),
         DOWNTIME,
         INVENTORY,
     ],
@@ -66,7 +65,7 @@ def _resume(inventory: str) -> None:
 @COMMANDS.command(
     "replace-ca",
     params=[
-        Option(["--pause"], envvar="PAUSE", is_flag=True, help="Stop when both authorities are trusted."),
+        Option(["--pause"], is_flag=True, help="Stop when both authorities are trusted."),
         DOWNTIME,
         INVENTORY,
     ],
@@ -84,11 +83,9 @@ def _replace_ca(inventory: str, pause: bool, downtime: bool) -> None:
 @COMMANDS.command(
     "upgrade-postgres",
     params=[
-        Option(["--check"], envvar="CHECK", is_flag=True, help="Only install the packages and try it on the schemas."),
+        Option(["--check"], is_flag=True, help="Only install the packages and try it on the schemas."),
         Option(
             ["--abandon"],
-            envvar="ABANDON",
-            default="",
             example="production",
             is_usual=False,
             help="Return to the data from before the upgrade, and lose later changes. Takes the environment's name.",

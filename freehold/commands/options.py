@@ -7,7 +7,7 @@ import os
 import rich_click as click
 
 from freehold import paths
-from freehold.commands.parameters import OneOf, Option, Text
+from freehold.commands.parameters import Argument, CommandLine, OneOf, Option, Text
 
 
 def _inventories() -> list[str]:
@@ -27,7 +27,6 @@ class InventoryName(OneOf):
 
 INVENTORY = Option(
     ["--inventory"],
-    envvar="INVENTORY",
     type=InventoryName("name", _inventories),
     default=os.environ.get("FREEHOLD_INVENTORY") or "lab",
     show_default=True,
@@ -35,14 +34,16 @@ INVENTORY = Option(
     help="Folder in inventories/ that describes the hosts.",
 )
 # For commands that need none: scripts may give one to every command.
-ANY_INVENTORY = Option(["--inventory"], envvar="INVENTORY", type=INVENTORY.type, hidden=True, expose_value=False)
-JSON = Option(["--json", "as_json"], envvar="JSON", is_flag=True, help="Print JSON, for programs.")
+ANY_INVENTORY = Option(["--inventory"], type=INVENTORY.type, default=None, hidden=True, expose_value=False)
+JSON = Option(["--json", "as_json"], is_flag=True, help="Print JSON, for programs.")
 HOST_NAME = Text("name", r"[A-Za-z0-9.-]*", "contain only letters, digits, dots and hyphens")
 ADDRESSES = Text("addresses", r"[A-Za-z0-9.-]+([\s,]+[A-Za-z0-9.-]+)*", "be addresses with commas between them")
-USER = Option(["--user"], default="root", show_default=True, example="admin", help="SSH user on these servers.")
+# Every shell has a variable USER.
+USER = Option(
+    ["--user"], envvar=None, default="root", show_default=True, example="admin", help="SSH user on these servers."
+)
 SINCE = Option(
     ["--since"],
-    envvar="SINCE",
     type=Text("age", r"[0-9]+[smhd]", "be a number with s, m, h or d, such as 15m"),
     default="1d",
     show_default=True,
@@ -50,17 +51,23 @@ SINCE = Option(
     help="How far back to look.",
 )
 DOWNTIME = Option(
-    ["--allow-downtime", "downtime"],
-    envvar="ALLOW_DOWNTIME",
-    is_flag=True,
-    help="Also stop a host whose work no other host can take over.",
+    ["--allow-downtime", "downtime"], is_flag=True, help="Also stop a host whose work no other host can take over."
 )
 CONFIRM = Option(
-    ["--confirm"],
-    envvar="CONFIRM",
-    default="",
-    example="production",
-    is_usual=False,
-    help="Name of the environment, so that nothing is asked.",
+    ["--confirm"], example="production", is_usual=False, help="Name of the environment, so that nothing is asked."
 )
 MAX_LOG_LINES = 20000
+
+
+def command_words(example: str, text: str, *, is_usual: bool = True) -> Argument:
+    """Return the last argument of a command that runs another one in a container. `text` is its help."""
+    return Argument(
+        ["words"],
+        envvar="RUN",
+        type=CommandLine(),
+        nargs=-1,
+        metavar="[COMMAND]...",
+        example=example,
+        is_usual=is_usual,
+        help=text,
+    )

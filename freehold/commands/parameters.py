@@ -58,7 +58,16 @@ class Described(RichParameter):
 
 
 class Option(Described, RichOption):
-    """A parameter with a name, such as `--since 15m`."""
+    """A parameter with a name, such as `--since 15m`. By default, its variable of make has the same name: SINCE.
+
+    A text that the user leaves out is empty, unless `default` is None.
+    """
+
+    def __init__(self, names: list[str], **attributes: Any) -> None:  # noqa: ANN401
+        attributes.setdefault("envvar", names[0].removeprefix("--").replace("-", "_").upper())
+        if not attributes.get("is_flag") and isinstance(attributes.get("type"), Text | OneOf | None):
+            attributes.setdefault("default", "")
+        super().__init__(names, **attributes)
 
 
 class Argument(Described, RichArgument):

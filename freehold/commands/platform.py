@@ -23,9 +23,7 @@ def _layouts() -> dict[str, str]:
     params=[
         Option(
             ["--layout"],
-            envvar="LAYOUT",
             type=OneOf("layout", _layouts),
-            default="",
             example="nine",
             help="Hosts of a new lab. The default is three.",
         ),

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from freehold.commands.command import OPERATE, Panel
-from freehold.commands.options import INVENTORY
-from freehold.commands.parameters import Argument, CommandLine, Option
+from freehold.commands.options import INVENTORY, command_words
+from freehold.commands.parameters import Option
 
 COMMANDS = Panel(OPERATE)
 
@@ -12,22 +12,10 @@ COMMANDS = Panel(OPERATE)
 @COMMANDS.command(
     "orders",
     params=[
-        Argument(
-            ["words"],
-            envvar="RUN",
-            type=CommandLine(),
-            nargs=-1,
-            metavar="[COMMAND]...",
-            example="dead-letters list",
-            help="Command of the service. The default, check, looks for lost and duplicate orders.",
+        command_words(
+            "dead-letters list", "Command of the service. The default, check, looks for lost and duplicate orders."
         ),
-        Option(
-            ["--host"],
-            envvar="HOST",
-            default="",
-            example="node1",
-            help="App host to use. The default is the first one that answers.",
-        ),
+        Option(["--host"], example="node1", help="App host to use. The default is the first one that answers."),
         INVENTORY,
     ],
 )

@@ -45,7 +45,6 @@ ACTIONS = {
         ),
         Option(
             ["--from-version", "version"],
-            envvar="FROM_VERSION",
             type=Number(1, whole=True),
             example="2",
             is_usual=False,
@@ -53,15 +52,12 @@ ACTIONS = {
         ),
         Option(
             ["--later"],
-            envvar="LATER",
             is_flag=True,
             is_usual=False,
             help="Only change the vault. The next converge or deploy delivers the secret.",
         ),
         Option(
             ["--confirm"],
-            envvar="CONFIRM",
-            default="",
             example="CODE",
             is_usual=False,
             help="Code of the new recovery sheet, which `rotate` writes first if the backups have off-site storage.",
@@ -103,6 +99,6 @@ def _secrets(
         getattr(service_secrets.Named(inventory, service, name, version or 0, later), action)()
     elif file := secrets.file(inventory):
         made = secrets.generate(file)
-        notes.print(f"{paths.short(file)}: {', '.join(made) + ' added' if made else 'complete'}", markup=False)
+        notes.print(f"{paths.short(file)}: {', '.join(made) + ' added' if made else 'complete'}")
     else:
         print(secrets.for_vault(inventory), end="")

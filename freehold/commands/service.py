@@ -8,8 +8,8 @@ import rich_click as click
 from click.core import ParameterSource
 
 from freehold.commands.command import OPERATE, Panel
-from freehold.commands.options import CONFIRM, INVENTORY, JSON
-from freehold.commands.parameters import Argument, CommandLine, Option, Text
+from freehold.commands.options import CONFIRM, INVENTORY, JSON, command_words
+from freehold.commands.parameters import Argument, Option, Text
 from freehold.errors import WrongValueError
 from freehold.model import images
 from freehold.model.forms import NAME_PATTERN
@@ -23,20 +23,9 @@ IMAGE = Text("image", r"[A-Za-z0-9][\w.:/-]*(@sha256:\w+)?", f"be {images.FORMS}
     "shell",
     params=[
         Argument(["service"], envvar="SERVICE", example="hello", help="Service whose replica to enter."),
-        Argument(
-            ["words"],
-            envvar="RUN",
-            type=CommandLine(),
-            nargs=-1,
-            metavar="[COMMAND]...",
-            example="ls /tmp",
-            is_usual=False,
-            help="Command to run there instead of a shell.",
-        ),
+        command_words("ls /tmp", "Command to run there instead of a shell.", is_usual=False),
         Option(
             ["--host"],
-            envvar="HOST",
-            default="",
             example="node1",
             is_usual=False,
             help="App host to use. The default is the first one with a replica.",
@@ -58,23 +47,8 @@ def _shell(inventory: str, service: str, host: str, words: tuple[str, ...]) -> i
     "run",
     params=[
         Argument(["service"], envvar="SERVICE", example="shop", help="Service whose image and settings to use."),
-        Argument(
-            ["words"],
-            envvar="RUN",
-            type=CommandLine(),
-            nargs=-1,
-            metavar="[COMMAND]...",
-            example="python manage.py migrate",
-            help="Command to run instead of a shell.",
-        ),
-        Option(
-            ["--schedule"],
-            envvar="SCHEDULE",
-            default="",
-            example="report",
-            is_usual=False,
-            help="Run this schedule of the service at once.",
-        ),
+        command_words("python manage.py migrate", "Command to run instead of a shell."),
+        Option(["--schedule"], example="report", is_usual=False, help="Run this schedule of the service at once."),
         INVENTORY,
     ],
 )
@@ -106,23 +80,21 @@ def _run(inventory: str, service: str, schedule: str, words: tuple[str, ...]) ->
         ),
         Option(
             ["--archive"],
-            envvar="ARCHIVE",
             type=click.Path(resolve_path=True),
             example="hello.tar",
             help="OCI archive with the image. Not needed if a registry has the image.",
         ),
-        Option(["--canary"], envvar="CANARY", is_flag=True, help="Try the image on one host first."),
+        Option(["--canary"], is_flag=True, help="Try the image on one host first."),
         Option(
             ["--compose"],
-            envvar="COMPOSE",
             type=click.Path(resolve_path=True, path_type=Path),
             default=".",
             example="../shop",
             is_usual=False,
             help="Compose file to deploy instead of one service, or its folder. The default is the current folder.",
         ),
-        Option(["--check"], envvar="CHECK", is_flag=True, is_usual=False, help="Only print the plan for that file."),
-        Option(["--yes"], envvar="YES", is_flag=True, is_usual=False, help="Agree to that plan without a question."),
+        Option(["--check"], is_flag=True, is_usual=False, help="Only print the plan for that file."),
+        Option(["--yes"], is_flag=True, is_usual=False, help="Agree to that plan without a question."),
         INVENTORY,
     ],
 )
@@ -227,7 +199,7 @@ def _import(inventory: str, service: str, file: str) -> None:
             example="shop",
             help="Service that you have removed from the inventory.",
         ),
-        Option(["--delete-data"], envvar="DELETE_DATA", is_flag=True, help="Also delete its data, after asking."),
+        Option(["--delete-data"], is_flag=True, help="Also delete its data, after asking."),
         CONFIRM,
         INVENTORY,
     ],
