@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import datetime
-import os
 import time
+from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
@@ -31,15 +31,10 @@ class ActionModule(ActionBase):
         result: dict[str, Any] = super().run(tmp, task_vars)
         host = task_vars["inventory_hostname"]
         value = self._templar.resolve_variable_expression
-        domain, state_dir, address = (
-            str(value("topology_domain")),
-            str(value("topology_state_dir")),
-            str(value("address")),
-        )
-        authority = os.path.join(state_dir, "pki")
+        domain, address = str(value("topology_domain")), str(value("address"))
+        authority = Path(str(value("topology_state_dir")), "pki")
         try:
-            with open(os.path.join(authority, "ca.crt"), encoding="ascii") as file:
-                ca_pem = file.read()
+            ca_pem = (authority / "ca.crt").read_text(encoding="ascii")
         except FileNotFoundError as error:
             if self._task.check_mode:
                 # In check mode, the role pki does not create the authority, so a new environment has none yet.
@@ -80,14 +75,12 @@ class ActionModule(ActionBase):
         return result
 
 
-def _authority(folder: str) -> tuple[x509.Certificate, ec.EllipticCurvePrivateKey]:
+def _authority(folder: Path) -> tuple[x509.Certificate, ec.EllipticCurvePrivateKey]:
     """Return the certificate and the key of the CA that signs."""
-    with open(os.path.join(folder, "ca.key"), "rb") as file:
-        key = serialization.load_pem_private_key(file.read(), password=None)
+    key = serialization.load_pem_private_key((folder / "ca.key").read_bytes(), password=None)
     if not isinstance(key, ec.EllipticCurvePrivateKey):
         raise AnsibleActionFail("ca.key is not an elliptic-curve key")
-    with open(os.path.join(folder, "ca.crt"), "rb") as file:
-        issuer = x509.load_pem_x509_certificate(file.read())
+    issuer = x509.load_pem_x509_certificate((folder / "ca.crt").read_bytes())
     if issuer.public_key() != key.public_key():
         raise AnsibleActionFail(f"{folder}: ca.key does not belong to the first certificate in ca.crt.")
     return issuer, key

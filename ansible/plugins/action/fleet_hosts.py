@@ -5,10 +5,9 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from ansible.errors import AnsibleActionFail
+from ansible_collections.freehold.platform.plugins.plugin_utils.controller_action import ControllerAction
 
-from ansible.plugins.action import ActionBase
-from freehold.controller.fleet import ARRIVING, LEAVING, Fleet, FleetError, FleetHost, Place
+from freehold.controller.fleet import ARRIVING, LEAVING, Fleet, FleetHost, Place
 
 DOCUMENTATION = r"""
 module: fleet_hosts
@@ -66,42 +65,23 @@ options:
 """
 
 
-class ActionModule(ActionBase):
+class ActionModule(ControllerAction):
     """One change of the record."""
 
-    _requires_connection = False
-    _supports_check_mode = True
+    documentation = DOCUMENTATION
+    required_if = [
+        ("state", "resized", ["count", "declared"]),
+        ("state", "settled", ["name"]),
+        ("state", "lost", ["name"]),
+    ]
 
-    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+    def apply(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
         """Return C(arriving) and C(leaving), names, and whether the record changed."""
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        _, arguments = self.validate_argument_spec(
-            {
-                "state": {"choices": ["resized", "settled", "lost"], "required": True},
-                "folder": {"type": "path", "required": True},
-                "tier": {"type": "str", "required": True},
-                "name": {"type": "str"},
-                "count": {"type": "int"},
-                "declared": {"type": "dict"},
-                "zones": {"type": "list", "elements": "str", "default": []},
-                "network": {"type": "str", "default": ""},
-                "taken": {"type": "list", "elements": "str", "default": []},
-                "standby": {"type": "list", "elements": "dict", "default": []},
-                "quorum": {"type": "bool", "default": False},
-            },
-            required_if=[
-                ("state", "resized", ["count", "declared"]),
-                ("state", "settled", ["name"]),
-                ("state", "lost", ["name"]),
-            ],
-        )
         fleet, dry = Fleet(Path(arguments["folder"])), bool(self._task.check_mode)
         if arguments["state"] == "settled":
-            result["changed"] = not dry and fleet.settle(arguments["tier"], arguments["name"])
-            return result
+            return {"changed": not dry and fleet.settle(arguments["tier"], arguments["name"])}
         if arguments["state"] == "lost":
-            result["changed"] = not dry and fleet.lose(arguments["tier"], [arguments["name"]])
-            return result
+            return {"changed": not dry and fleet.lose(arguments["tier"], [arguments["name"]])}
         place = Place(
             arguments["tier"],
             arguments["declared"],
@@ -111,11 +91,8 @@ class ActionModule(ActionBase):
             standby=[FleetHost(**host) for host in arguments["standby"]],
             quorum=arguments["quorum"],
         )
-        try:
-            before, after = fleet.resize(arguments["count"], place, dry=dry)
-        except FleetError as error:
-            raise AnsibleActionFail(str(error)) from error
-        return result | {
+        before, after = fleet.resize(arguments["count"], place, dry=dry)
+        return {
             "changed": before != after,
             "arriving": [host.name for host in after if host.state == ARRIVING],
             "leaving": [host.name for host in after if host.state == LEAVING],

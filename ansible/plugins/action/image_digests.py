@@ -4,11 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible.errors import AnsibleActionFail
+from ansible_collections.freehold.platform.plugins.plugin_utils.controller_action import ControllerAction
 from ansible_collections.freehold.platform.plugins.plugin_utils.registry_access import open_registry
 
-from ansible.plugins.action import ActionBase
-from freehold.errors import UserError
 from freehold.service_data import image_names
 
 DOCUMENTATION = r"""
@@ -24,32 +22,21 @@ options:
 """
 
 
-class ActionModule(ActionBase):
+class ActionModule(ControllerAction):
     """Asks once for each image, so that services with the same tag get the same digest."""
 
-    _requires_connection = False
+    documentation = DOCUMENTATION
 
-    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+    def apply(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
         """Return `images` and `sources`."""
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        _, arguments = self.validate_argument_spec(
-            {
-                "services": {"type": "list", "elements": "dict", "required": True},
-                "machines": {"type": "list", "elements": "str", "required": True},
-                "registry": {"type": "str", "required": True},
-            }
-        )
 
         def is_held(image: str) -> bool:
-            with open_registry(self._templar, task_vars or {}, arguments["registry"]) as registry:
+            with open_registry(self._templar, task_vars, arguments["registry"]) as registry:
                 return registry.holds(image)
 
         asked = {one["name"]: (str(one["image"]), str(one["archive"])) for one in arguments["services"]}
-        try:
-            found = {one: image_names.resolve(*one, arguments["machines"], is_held) for one in set(asked.values())}
-        except UserError as error:
-            raise AnsibleActionFail(str(error)) from None
-        return result | {
+        found = {one: image_names.resolve(*one, arguments["machines"], is_held) for one in set(asked.values())}
+        return {
             "changed": False,
             "images": {name: found[one].image for name, one in asked.items()},
             "sources": {one.image: one.source for one in found.values()},

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible.errors import AnsibleActionFail
+from ansible_collections.freehold.platform.plugins.plugin_utils.controller_action import ControllerAction, lab_of
 
-from ansible.plugins.action import ActionBase
-from freehold.lab import HostSpec, Lab, LabError, Volume, lab_name
+from freehold.lab import HostSpec, Volume
 
 DOCUMENTATION = r"""
 module: lab_host
@@ -30,9 +29,11 @@ options:
   tier:
     description: The host's tier, kept as a label.
     type: str
+    default: ""
   zone:
     description: The host's zone, kept as a label.
     type: str
+    default: ""
   memory_mb:
     description: The host's memory in MiB.
     type: int
@@ -48,10 +49,14 @@ options:
     type: str
     default: ""
   volumes:
-    description: Disks that can be kept without the host, each with C(name), C(size_mb) and C(paths).
+    description: Disks that can be kept without the host.
     type: list
     elements: dict
     default: []
+    suboptions:
+      name: {description: The disk's name., type: str, required: true}
+      size_mb: {description: Its size in MiB., type: int, required: true}
+      paths: {description: The folders where the host sees it., type: list, elements: str, required: true}
   keep_volumes:
     description: Keep the volumes of a host that is removed.
     type: bool
@@ -59,63 +64,21 @@ options:
 """
 
 
-class ActionModule(ActionBase):
+class ActionModule(ControllerAction):
     """One call of the lab provider."""
 
-    _requires_connection = False
-    _supports_check_mode = True
+    documentation = DOCUMENTATION
+    required_if = [("state", "present", ["address"]), ("state", "image", ["image"])]
 
-    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+    def apply(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
         """Return whether anything changed."""
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        _, arguments = self.validate_argument_spec(
-            {
-                "state": {"choices": ["present", "absent", "image"], "default": "present"},
-                "name": {"type": "str", "required": True},
-                "address": {"type": "str"},
-                "tier": {"type": "str", "default": ""},
-                "zone": {"type": "str", "default": ""},
-                "memory_mb": {"type": "int", "default": 1024},
-                "cpus": {"type": "float", "default": 1.0},
-                "image": {"type": "str", "default": ""},
-                "volumes": {
-                    "type": "list",
-                    "elements": "dict",
-                    "default": [],
-                    "options": {
-                        "name": {"type": "str", "required": True},
-                        "size_mb": {"type": "int", "required": True},
-                        "paths": {"type": "list", "elements": "str", "required": True},
-                    },
-                },
-                "keep_volumes": {"type": "bool", "default": False},
-            },
-            required_if=[("state", "present", ["address"]), ("state", "image", ["image"])],
-        )
-        try:
-            lab = Lab(str((task_vars or {}).get("lab_name") or lab_name()))
-            result["changed"] = self._apply(lab, arguments)
-        except LabError as error:
-            raise AnsibleActionFail(str(error)) from error
-        return result
-
-    def _apply(self, lab: Lab, arguments: dict[str, Any]) -> bool:
-        dry = bool(self._task.check_mode)
-        name = arguments["name"]
+        lab, name, dry = lab_of(task_vars), arguments["name"], bool(self._task.check_mode)
         if arguments["state"] == "absent":
-            return lab.down(name, keep_volumes=arguments["keep_volumes"], dry=dry)
+            return {"changed": lab.down(name, keep_volumes=arguments["keep_volumes"], dry=dry)}
         if arguments["state"] == "image":
             if not dry:
                 lab.commit(name, arguments["image"])
-            return True
-        spec = HostSpec(
-            name=name,
-            address=arguments["address"],
-            tier=arguments["tier"],
-            zone=arguments["zone"],
-            memory_mb=arguments["memory_mb"],
-            cpus=arguments["cpus"],
-            image=arguments["image"],
-            volumes=tuple(Volume(v["name"], v["size_mb"], tuple(v["paths"])) for v in arguments["volumes"]),
-        )
-        return lab.up(spec, dry=dry)
+            return {"changed": True}
+        settings = {key: arguments[key] for key in ("address", "tier", "zone", "memory_mb", "cpus", "image")}
+        volumes = tuple(Volume(one["name"], one["size_mb"], tuple(one["paths"])) for one in arguments["volumes"])
+        return {"changed": lab.up(HostSpec(name, volumes=volumes, **settings), dry=dry)}

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible.errors import AnsibleActionFail
+from ansible_collections.freehold.platform.plugins.plugin_utils.controller_action import ControllerAction, lab_of
 
-from ansible.plugins.action import ActionBase
-from freehold.lab import Lab, LabError, images, lab_name
+from freehold.lab import images
 
 DOCUMENTATION = r"""
 module: lab_images
@@ -24,25 +23,15 @@ options:
 """
 
 
-class ActionModule(ActionBase):
+class ActionModule(ControllerAction):
     """Compare names with what the machine has."""
 
-    _requires_connection = False
-    _supports_check_mode = True
-    _VALID_ARGS = frozenset({"roles"})
+    documentation = DOCUMENTATION
 
-    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+    def apply(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
         """Return the list `missing`, with the image's name and its roles if it has to be built."""
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        _, arguments = self.validate_argument_spec({"roles": {"type": "list", "elements": "str", "required": True}})
-        lab = Lab(str((task_vars or {}).get("lab_name") or lab_name()))
-        try:
-            image = images.golden_image_name(arguments["roles"])
-            known = images.exists(image)
-            if known:
-                images.use(lab, image, dry=bool(self._task.check_mode))
-        except LabError as error:
-            raise AnsibleActionFail(str(error)) from error
-        missing = [] if known else [{"tier": images.GOLDEN, "image": image, "roles": arguments["roles"]}]
-        result.update(changed=False, missing=missing)
-        return result
+        image = images.golden_image_name(arguments["roles"])
+        if images.exists(image):
+            images.use(lab_of(task_vars), image, dry=bool(self._task.check_mode))
+            return {"changed": False, "missing": []}
+        return {"changed": False, "missing": [{"tier": images.GOLDEN, "image": image, "roles": arguments["roles"]}]}

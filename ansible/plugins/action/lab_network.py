@@ -4,10 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible.errors import AnsibleActionFail
-
-from ansible.plugins.action import ActionBase
-from freehold.lab import Lab, LabError, lab_name
+from ansible_collections.freehold.platform.plugins.plugin_utils.controller_action import ControllerAction, lab_of
 
 DOCUMENTATION = r"""
 module: lab_network
@@ -17,19 +14,11 @@ options: {}
 """
 
 
-class ActionModule(ActionBase):
+class ActionModule(ControllerAction):
     """One call of the lab provider."""
 
-    _requires_connection = False
-    _supports_check_mode = True
-    _VALID_ARGS = frozenset[str]()
+    documentation = DOCUMENTATION
 
-    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+    def apply(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
         """Return whether anything was created."""
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        try:
-            lab = Lab(str((task_vars or {}).get("lab_name") or lab_name()))
-            result["changed"] = lab.prepare(dry=bool(self._task.check_mode))
-        except LabError as error:
-            raise AnsibleActionFail(str(error)) from error
-        return result
+        return {"changed": lab_of(task_vars).prepare(dry=bool(self._task.check_mode))}

@@ -5,12 +5,11 @@ from __future__ import annotations
 from contextlib import ExitStack
 from typing import Any
 
-from ansible.errors import AnsibleActionFail
+from ansible_collections.freehold.platform.plugins.plugin_utils.controller_action import ControllerAction
 from ansible_collections.freehold.platform.plugins.plugin_utils.registry_access import authority, open_registry
 
-from ansible.plugins.action import ActionBase
 from freehold.controller import registries
-from freehold.errors import NoAnswerError, UserError
+from freehold.errors import NoAnswerError
 
 DOCUMENTATION = r"""
 module: registry_images
@@ -30,31 +29,23 @@ options:
 """
 
 
-class ActionModule(ActionBase):
+class ActionModule(ControllerAction):
     """Asks each registry for each image, and pushes what it lacks."""
 
-    _requires_connection = False
+    documentation = DOCUMENTATION
 
-    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+    def apply(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
         """Return `pushed`."""
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        _, arguments = self.validate_argument_spec(
-            {
-                "hosts": {"type": "list", "elements": "str", "required": True},
-                "images": {"type": "dict", "required": True},
-                "timeout": {"type": "int", "default": 300},
-            }
-        )
-        pushed, variables = list(arguments["images"]), task_vars or {}
+        pushed = list(arguments["images"])
         # With --check, a new environment has neither a CA nor a registry.
-        is_new = self._task.check_mode and not (authority(self._templar, variables) / "ca.key").exists()
+        is_new = self._task.check_mode and not (authority(self._templar, task_vars) / "ca.key").exists()
         try:
             if pushed and not is_new:
-                pushed = self._push(arguments, variables)
-        except UserError as error:
-            if not (self._task.check_mode and isinstance(error, NoAnswerError)):
-                raise AnsibleActionFail(str(error)) from None
-        return result | {"changed": bool(pushed), "pushed": pushed}
+                pushed = self._push(arguments, task_vars)
+        except NoAnswerError:
+            if not self._task.check_mode:
+                raise
+        return {"changed": bool(pushed), "pushed": pushed}
 
     def _push(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> list[str]:
         pushed = []

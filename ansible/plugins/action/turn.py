@@ -15,11 +15,11 @@ from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
+from ansible_collections.freehold.platform.plugins.plugin_utils.controller_action import ControllerAction
 from ansible_collections.freehold.platform.plugins.plugin_utils.events import announce
 from ansible_collections.freehold.platform.plugins.plugin_utils.ssh_log_in import log_in
 
 from ansible import context
-from ansible.plugins.action import ActionBase
 from freehold import paths
 from freehold.controller.cluster_lock import LockRequest
 
@@ -35,36 +35,25 @@ description:
 options:
   hosts: {description: Hosts that keep the lock and the copy., type: list, elements: str, required: true}
   folder: {description: The state folder., type: path, required: true}
-  passphrase: {description: "Passphrase of the copy. If it is empty, there is no copy.", type: str, default: ""}
-  earlier_passphrases: {description: Those before a rotation., type: list, elements: str, default: []}
+  passphrase: {description: "Passphrase of the copy. If empty, there is no copy.", type: str, default: "", no_log: true}
+  earlier_passphrases: {description: Those before a rotation., type: list, elements: str, default: [], no_log: true}
   ca_file: {description: File with the authorities that a host trusts., type: str, required: true}
   new_authority: {description: Whether to continue without the hosts' authority., type: bool, default: false}
 """
 
 
-class ActionModule(ActionBase):
+class ActionModule(ControllerAction):
     """Starts freehold/controller/cluster_lock.py, and returns when it has the lock."""
 
-    _requires_connection = False
+    documentation = DOCUMENTATION
 
-    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+    def apply(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
         """Return `taken`, the files that came from the hosts."""
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        _, arguments = self.validate_argument_spec(
-            {
-                "hosts": {"type": "list", "elements": "str", "required": True},
-                "folder": {"type": "path", "required": True},
-                "passphrase": {"type": "str", "default": "", "no_log": True},
-                "earlier_passphrases": {"type": "list", "elements": "str", "default": [], "no_log": True},
-                "ca_file": {"type": "str", "required": True},
-                "new_authority": {"type": "bool", "default": False},
-            }
-        )
         playbook = multiprocessing.parent_process()
         process = playbook.pid if playbook and playbook.pid else os.getpid()
         name = Path(context.CLIARGS["args"][0]).name
         request = LockRequest(
-            log_ins={host: log_in(host, (task_vars or {})["hostvars"][host]) for host in arguments["hosts"]},
+            log_ins={host: log_in(host, task_vars["hostvars"][host]) for host in arguments["hosts"]},
             holder=f"{name} of {getpass.getuser()} on {socket.gethostname()} (process {process})",
             playbook=process,
             folder=os.path.normpath(arguments["folder"]),
@@ -76,7 +65,7 @@ class ActionModule(ActionBase):
         taken = _start(request)
         if taken:
             announce(f"Updated from the hosts: {', '.join(taken)}")
-        return result | {"changed": False, "taken": taken}
+        return {"changed": False, "taken": taken}
 
 
 def _start(request: LockRequest) -> list[str]:

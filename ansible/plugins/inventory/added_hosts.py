@@ -35,10 +35,6 @@ class InventoryModule(BaseInventoryPlugin):
 
     NAME = "added_hosts"
 
-    def verify_file(self, path: str) -> bool:
-        """Return whether the file may belong to this plugin."""
-        return bool(super().verify_file(path)) and path.endswith((".yml", ".yaml"))
-
     def parse(self, inventory: Any, loader: Any, path: str, cache: bool = True) -> None:  # noqa: ANN401
         """Read the added hosts."""
         super().parse(inventory, loader, path, cache)

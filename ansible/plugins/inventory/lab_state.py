@@ -51,10 +51,6 @@ class InventoryModule(BaseInventoryPlugin):
 
     NAME = "lab_state"
 
-    def verify_file(self, path: str) -> bool:
-        """Return whether the file may belong to this plugin."""
-        return bool(super().verify_file(path)) and path.endswith((".yml", ".yaml"))
-
     def parse(self, inventory: Any, loader: Any, path: str, cache: bool = True) -> None:  # noqa: ANN401
         """Read the state folder that is set in the file, or that of the lab in FREEHOLD_LAB or of this project."""
         super().parse(inventory, loader, path, cache)
