@@ -10,6 +10,7 @@ from urllib.parse import urlencode
 from freehold.controller import playbooks
 from freehold.controller.progress import console, notes
 from freehold.errors import NoAnswerError, WrongValueError
+from freehold.model.components import ports_in_use
 
 
 class Wanted(NamedTuple):
@@ -37,23 +38,22 @@ def show(inventory: str, wanted: Wanted) -> None:
     """Print the matching lines."""
     found = find(inventory, wanted)
     for time, host, text in found:
-        console.print(f"{time} {host} {text}", markup=False, highlight=False, soft_wrap=True)
+        console.print(f"{time} {host} {text}")
     if not found:
-        notes.print(f"No host has a matching line from the last {wanted.since}.", markup=False)
+        notes.print(f"No host has a matching line from the last {wanted.since}.")
 
 
 def _from_store(inventory: str, wanted: Wanted) -> list[tuple[str, str, str]] | None:
     """Return the lines of the first VictoriaLogs that answers, as time, host and text; None where none does."""
-    first = next(iter(playbooks.variables(inventory, "all", "topology_loki_hosts", "topology_ports").values()))
-    keepers = first["topology_loki_hosts"] or []
-    url = f"http://127.0.0.1:{first['topology_ports']['victorialogs']}/select/logsql/query"
+    first = playbooks.first(inventory, "all", "topology_loki_hosts", "topology_ports")
+    url = f"http://127.0.0.1:{ports_in_use(first['topology_ports'])['victorialogs']}/select/logsql/query"
     # Percent-encoded, so that no shell or template on the way interprets it.
     question = urlencode({"query": _query(wanted), "start": wanted.since, "limit": wanted.lines})
-    for keeper in keepers:
-        said = playbooks.ask(inventory, keeper, "ansible.builtin.command", f"curl -sSf -m 30 '{url}?{question}'")
-        answer = said.get(keeper, {})
+    for host in first["topology_loki_hosts"] or []:
+        said = playbooks.ask(inventory, host, "ansible.builtin.command", f"curl -sSf -m 30 '{url}?{question}'")
+        answer = said.get(host, {})
         if answer.get("unreachable") or answer.get("rc", 1):
-            notes.print(f"{keeper}: VictoriaLogs does not answer", markup=False)
+            notes.print(f"{host}: VictoriaLogs does not answer")
             continue
         return _read(answer["stdout"])
     return None
@@ -93,7 +93,7 @@ def _from_journals(inventory: str, wanted: Wanted) -> list[tuple[str, str, str]]
     # A service of the platform has a prefix.
     units = f" --unit={service}* --unit=svc-{service}*" if service else ""
     command = f"journalctl --no-pager --quiet --utc --output=short-iso-precise --since=-{wanted.since}{units}"
-    # What is looked for is picked here: journalctl would take it for an expression.
+    # The text is matched here, because journalctl would take it for a regular expression.
     command += "" if wanted.text else f" --lines={wanted.lines}"
     try:
         said = playbooks.ask(inventory, wanted.host or "all", "ansible.builtin.command", command)
@@ -102,7 +102,7 @@ def _from_journals(inventory: str, wanted: Wanted) -> list[tuple[str, str, str]]
     found = []
     for host, answer in said.items():
         if answer.get("unreachable"):
-            notes.print(f"{host}: does not answer over SSH", markup=False)
+            notes.print(f"{host}: does not answer over SSH")
         for line in answer.get("stdout_lines", []):
             time, _, rest = line.partition(" ")
             if wanted.text in rest:
