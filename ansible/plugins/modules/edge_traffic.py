@@ -12,6 +12,29 @@ from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.h
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.processes import run
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import wait_for, wait_while
 
+DOCUMENTATION = r"""
+module: edge_traffic
+short_description: Drain an edge host, or let it serve users again
+description:
+  - A connection breaks when the virtual IP moves. So C(drained) first makes HAProxy close each connection after its
+    next response, and waits until the older ones have ended. Then new connections wait for a moment, while the last
+    requests end and keepalived hands the address over. Their clients repeat the first packet, and reach the next host.
+  - An address that is announced with BGP is withdrawn at the same moment.
+  - With neither, C(drained) refuses new connections instead, so that clients try the next DNS record.
+  - With C(announce_seconds), it first fails the checks of name servers and load balancers for that long.
+  - C(serving) undoes that, except that it starts no unit.
+  - C(spared) waits until each backend in which C(host) is up has another host that is up, and fails otherwise.
+options:
+  state: {type: str, choices: [drained, serving, spared], required: true}
+  socket: {description: Runtime socket of HAProxy., type: path, required: true}
+  ports: {description: Ports for users., type: list, elements: int}
+  vip: {description: "The virtual IP, if there is one.", type: str}
+  announce_seconds: {description: Time until clients have forgotten this host., type: int, default: 0}
+  bgp: {description: Whether the host announces an address., type: bool, default: false}
+  host: {description: The host to be spared., type: str}
+  ignored: {description: Services that may be down with that host., type: list, elements: str, default: []}
+"""
+
 # HAProxy closes a connection that has been idle for a minute. Those that last longer are streams, or use HTTP/2.
 IDLE_SECONDS = 65
 # A client repeats its first packet after one, three and seven seconds.

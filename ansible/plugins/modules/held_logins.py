@@ -13,6 +13,26 @@ from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.h
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import wait_for
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.web import send
 
+DOCUMENTATION = r"""
+module: held_logins
+short_description: Delay the requests to this host's Keycloak
+description:
+  - C(looked) changes nothing.
+  - C(users) delays requests from the edge. Services can still complete the logins that are under way.
+  - C(all) also delays the requests of services, and waits for those that Keycloak has already.
+  - C(released) waits until Keycloak reaches its database, and lets the requests pass.
+  - They also pass after 20 s, so an interrupted run blocks nobody.
+options:
+  state: {type: str, choices: [looked, users, all, released], required: true}
+  socket: {description: Runtime socket of the host proxy., type: path, required: true}
+  port: {description: Keycloak's port on the loopback interface., type: int, required: true}
+  primary: {description: Name of the new primary if there is one., type: str, default: ""}
+"""
+
+RETURN = r"""
+ready: {description: Whether this host has a Keycloak that passes its checks., type: bool, returned: always}
+"""
+
 MAX_SECONDS = 20
 OPEN_REQUEST_SECONDS = 1.5
 # Keycloak can report a failed check of its database for some seconds after the database is back.

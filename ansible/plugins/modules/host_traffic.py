@@ -12,6 +12,23 @@ from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.h
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.processes import run
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import wait_for, wait_while
 
+DOCUMENTATION = r"""
+module: host_traffic
+short_description: Drain the services behind a host proxy, or a port
+description:
+  - C(drained) tells the edges to send all services' requests to other hosts, and waits for the open ones.
+  - C(serving) undoes that, and waits until the services in C(awaited) are ready.
+  - C(closed) refuses new connections to C(port), waits for the open ones, and stops C(unit).
+options:
+  state: {type: str, choices: [drained, serving, closed], required: true}
+  socket: {description: Runtime socket of the host proxy., type: path}
+  announce_seconds: {description: Time until every proxy has checked this host., type: int, default: 0}
+  awaited: {description: Names of services., type: list, elements: str, default: []}
+  port: {type: int}
+  unit: {type: str}
+  timeout: {description: Maximum number of seconds for the wait., type: int, required: true}
+"""
+
 PREFIX = "service-"
 
 

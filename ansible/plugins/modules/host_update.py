@@ -24,6 +24,37 @@ from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.h
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.processes import run
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import attempts, wait_while
 
+DOCUMENTATION = r"""
+module: host_update
+short_description: The steps of an update that do not depend on the parts of a host
+description:
+  - C(looked) downloads apt's lists, also in check mode, and returns what waits. It records a C(request) on the host,
+    so that a later run continues with the hosts that have not restarted yet.
+  - C(prepared) downloads the packages, and records which of C(units) run. From then on the update counts as unfinished.
+  - C(installed) stops these units and installs the packages. They cannot start a stopped service meanwhile. apt runs in
+    a unit of its own, so a lost connection does not interrupt it. Changed configuration files are kept.
+  - C(started) completes an interrupted installation, and starts the recorded units.
+  - C(finished) fails unless they all run, and removes the record.
+options:
+  state: {type: str, choices: [looked, prepared, installed, started, finished], required: true}
+  request: {description: What to do even if no update needs it., type: str, choices: ["", restart, reboot]}
+  install: {description: Whether to look for packages., type: bool, default: true}
+  drain: {description: Whether the host stays out of service afterwards., type: bool, default: false}
+  packages: {description: Version of each package to install., type: dict}
+  units:
+    description: Patterns of units, in lists. The units of a list are stopped together, one list after the other.
+    type: list
+    elements: list
+"""
+
+RETURN = r"""
+packages: {description: "Pending packages, each with C(installed), C(version), C(security).", type: dict}
+versions: {description: Installed versions of the packages that depend on those of other hosts., type: dict}
+reasons: {description: Why the host must restart. After C(installed), why it must reboot., type: list}
+unfinished: {description: Whether an earlier update of this host was interrupted., type: bool}
+drained: {description: Whether an operator has taken this host out of service., type: bool}
+"""
+
 INSTALLATION = "freehold-update.service"
 # Exists from a drain until the host is back.
 DRAINED = Path(UNFINISHED).with_name("drained")
