@@ -34,7 +34,14 @@ def staged(path: str, data: bytes, mode: int, ids: tuple[int, int] | None = None
     make_folder(folder)
     # The name keeps its suffix, which some validators need. It starts with a dot, so that daemons which read the
     # folder skip it.
-    write(new := os.path.join(folder, f".{os.urandom(4).hex()}.{name}"), data, mode, ids)
+    new = os.path.join(folder, f".{os.urandom(4).hex()}.{name}")
+    try:
+        write(new, data, mode, ids)
+    except OSError:
+        # No later run would find this name again.
+        with suppress(FileNotFoundError):
+            os.unlink(new)
+        raise
     return new
 
 
