@@ -1,4 +1,4 @@
-"""The databases that roles/patroni/files/database_quota.py watches."""
+"""The databases that freehold_agent/postgres/quota.py watches."""
 
 from __future__ import annotations
 

@@ -7,8 +7,8 @@ __etcd_data_dir: /var/lib/etcd/default
 # This file allows etcd to start without data, to form or join a cluster. It is deleted after that start, or by a
 # reboot.
 __etcd_join_file: /run/freehold/etcd-join.env
-# etcd-yield logs in with it: only an administrator may move the leadership.
 __etcd_yield: /usr/local/lib/freehold/etcd-yield
+# etcd-yield logs in with it: only an administrator may move the leadership.
 __etcd_password_file: /etc/etcd-root-password
 __etcd_open_files: 20000
 __etcd_address: "{{ topology_addresses[inventory_hostname] }}"
