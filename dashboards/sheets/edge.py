@@ -153,7 +153,7 @@ def _rate(metric: str, backend: str) -> str:
 def inspected() -> Panel:
     return look.lines(
         "WAF",
-        "Requests that passed through the rule engine, and those that it blocked. `make waf` shows why.",
+        "Requests that passed through the rule engine, and those that it blocked. `freehold waf` shows why.",
         Query(_rate("http_responses", "waf"), "inspected"),
         Query(_rate("responses_denied", "waf"), "blocked"),
         unit=look.REQUESTS,
