@@ -19,11 +19,14 @@ def read_json(file: Path) -> dict[str, Any]:
 def replace(file: Path, content: str | bytes, mode: int = 0o666) -> None:
     """Write a file in one step, and create its folder if needed. The umask reduces `mode`."""
     temporary = _temporary(file)
-    with os.fdopen(os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode), "wb") as opened:
-        opened.write(content.encode() if isinstance(content, str) else content)
-        opened.flush()
-        os.fsync(opened.fileno())
-    temporary.replace(file)
+    try:
+        with os.fdopen(os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode), "wb") as opened:
+            opened.write(content.encode() if isinstance(content, str) else content)
+            opened.flush()
+            os.fsync(opened.fileno())
+        temporary.replace(file)
+    finally:
+        temporary.unlink(missing_ok=True)
 
 
 def link(file: Path, target: Path) -> None:
