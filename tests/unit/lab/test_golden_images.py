@@ -5,16 +5,16 @@ from __future__ import annotations
 from freehold import paths
 from freehold.lab.images import golden_image_name
 
-FOLDER = paths.ROLES / "autoscaler/files/__pycache__"
+FOLDER = paths.ROLES / "patroni/files/__pycache__"
 
 
 def test_a_compiled_module_makes_no_other_image() -> None:
     """A test that imports a role's program leaves one, and an image takes minutes."""
-    before = golden_image_name(["autoscaler"])
+    before = golden_image_name(["patroni"])
     FOLDER.mkdir(exist_ok=True)
     compiled = FOLDER / "left-by-a-test.pyc"
     compiled.write_bytes(b"compiled")
     try:
-        assert golden_image_name(["autoscaler"]) == before
+        assert golden_image_name(["patroni"]) == before
     finally:
         compiled.unlink()
