@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import json
+import re
 import ssl
 import time
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from urllib.parse import urlencode
 
@@ -25,8 +27,9 @@ SKUS = ("DASHBOARDS-1", "DASHBOARDS-2")
 RATE = 5
 # A label's values and the lines of logs are those of so long.
 RECENT_SECONDS = 300
-# A lab's labels have some forty values, each for two panels: many more would be a label that grows.
-MOST_QUERIES = 300
+MAX_VALUES = 1000
+# A label that grows has values which differ only in a number or an ID.
+ID = re.compile(r"[0-9a-f]*[0-9][0-9a-f]*")
 
 
 @pytest.fixture(scope="module")
@@ -145,12 +148,13 @@ def test_every_panel_of_logs_shows_something(site: Site, name: str) -> None:
     for choice in choices:
         # A minute less than what is looked at, so that none is too old by then.
         asked = f"_time:{RECENT_SECONDS - 60}s {choice.label}:* | uniq by ({choice.label})"
-        (found,) = lines(site, [asked], limit=MOST_QUERIES)
+        (found,) = lines(site, [asked], limit=MAX_VALUES)
         assert found, choice.label
+        alike = Counter(ID.sub("ID", row[choice.label]) for row in found)
+        assert {value: count for value, count in alike.items() if count > len(site.addresses)} == {}
         chosen += [{**everything, choice.name: json.dumps(row[choice.label])} for row in found]
     asked_by_panels = panels.queries(BOARDS[name], panels.LOGS)
     exprs = sorted({panels.filled(asked.expr, one) for one in chosen for asked in asked_by_panels})
-    assert len(exprs) <= MOST_QUERIES
     answers = lines(site, exprs, limit=1)
     assert [expr for expr, found in zip(exprs, answers, strict=True) if not found] == []
 
