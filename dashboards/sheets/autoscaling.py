@@ -127,8 +127,8 @@ def requests() -> Panel:
 def hosts() -> Panel:
     return look.lines(
         "Hosts: recorded, needed, present",
-        "Needed: calculated from the load. Recorded: the number in etcd; `freehold autoscale` adds and removes the hosts. "
-        "Min and max: limits of the policy.",
+        "Needed: calculated from the load. Recorded: the number in etcd; `freehold autoscale` adds and removes the "
+        "hosts. Min and max: limits of the policy.",
         Query("max by (tier) (freehold_hosts_recorded)", "{{tier}} recorded"),
         Query("max by (tier) (freehold:hosts_desired)", "{{tier}} needed"),
         Query("max by (tier) (freehold:hosts_present)", "{{tier}} present"),
