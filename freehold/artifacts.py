@@ -69,6 +69,7 @@ class Artifact(NamedTuple):
     release_sums: str = ""  # if it is unknown: the address of the vendor's list of checksums, for the first download
     maven: str = ""  # its coordinates: group:artifact:version:packaging
     go: GoModule | None = None  # what it is built from
+    conda: CondaPackage | None = None
     optional: bool = False  # the platform comes up without it
     on_demand: bool = False  # its role gets it when a host needs it
 
@@ -82,6 +83,14 @@ class GoModule(NamedTuple):
     package: str
     drop_replaces: tuple[str, ...] = ()  # modules that it replaces by a folder which is not published with it
     sums: tuple[str, ...] = ()  # lines of go.sum for those
+
+
+class CondaPackage(NamedTuple):
+    """A package of conda-forge with another build of the program, its path in there, and the checksum of that build."""
+
+    spec: str
+    member: str
+    sha256: str
 
 
 def described() -> dict[str, Artifact]:
@@ -183,6 +192,8 @@ def _sources(artifact: Artifact) -> list[tuple[str, Callable[[Path], str | None]
     sources.append((artifact.release, partial(_from_vendor, artifact, _download)))
     if artifact.maven:
         sources.append((f"Maven, {artifact.maven}", partial(_from_maven, artifact)))
+    if artifact.conda:
+        sources.append((f"conda-forge, {artifact.conda.spec}", partial(_from_conda, artifact.conda)))
     if artifact.go:
         sources.append((f"Go, {artifact.go.module}@{artifact.go.version}", partial(_from_go, artifact.go)))
     return sources
@@ -318,6 +329,18 @@ def _from_maven(artifact: Artifact, path: Path) -> None:
     for file in copied.iterdir():
         file.replace(path)
     _verify(path, artifact.sha256)
+
+
+def _from_conda(package: CondaPackage, path: Path) -> None:
+    if shutil.which("micromamba") is None:
+        raise ArtifactError("micromamba is not installed")
+    prefix = path.with_name("prefix")
+    command = ["micromamba", "create", "--yes", "--quiet", "--no-deps", "--override-channels", "--channel=conda-forge"]
+    result = subprocess.run([*command, f"--prefix={prefix}", package.spec], capture_output=True, text=True, check=False)
+    if result.returncode:
+        raise ArtifactError("micromamba failed: " + " ".join((result.stderr or result.stdout).split())[-300:])
+    shutil.copyfile(prefix / package.member, path)
+    _verify(path, package.sha256)
 
 
 def link(folder: Path) -> list[str]:

@@ -51,7 +51,7 @@ def project(start: Path | None = None) -> Path:
         return HOME
     raise NoProjectError(
         f"{Path.cwd()} is not in a Freehold project, a folder with inventories/. Create one with `freehold init shop`, "
-        "then run this command in the folder shop."
+        f"then run this command in the folder shop. If you have one, set {VARIABLE} to its folder."
     )
 
 

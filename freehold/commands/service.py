@@ -88,10 +88,12 @@ def _run(inventory: str, service: str, schedule: str, words: tuple[str, ...]) ->
         Option(
             ["--compose"],
             type=click.Path(resolve_path=True, path_type=Path),
-            default=".",
+            multiple=True,
+            default=["."],
             example="../shop",
             is_usual=False,
-            help="Compose file to deploy instead of one service, or its folder. The default is the current folder.",
+            help="Compose file to deploy instead of one service, or its folder. Repeat it to merge several files. "
+            "The default is the current folder.",
         ),
         Option(["--check"], is_flag=True, is_usual=False, help="Only print the plan for that file."),
         Option(["--yes"], is_flag=True, is_usual=False, help="Agree to that plan without a question."),
@@ -105,7 +107,7 @@ def _deploy(
     image: str,
     archive: str | None,
     canary: bool,
-    compose: Path,
+    compose: tuple[Path, ...],
     check: bool,
     yes: bool,
 ) -> int:

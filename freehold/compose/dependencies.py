@@ -25,8 +25,7 @@ def attach(job: Service, applications: Sequence[Service]) -> None:
             "for it. Change that, or set `x-freehold: {skip: true}`."
         )
         return
-    job.outcome = f"pre_deploy of {', '.join(one.name for one in fitting)}"
-    job.notes.append("It shares their variables and limits. It must be safe to repeat.")
+    job.outcome = f"pre_deploy of {', '.join(one.name for one in fitting)}, so it must be safe to repeat"
     for one in waiting:
         if one not in fitting:
             one.notes.append(f"depends_on: it does not wait for {job.key}, which has another image or entrypoint.")

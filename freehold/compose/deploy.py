@@ -4,16 +4,16 @@ from __future__ import annotations
 
 import os
 import sys
+from collections.abc import Sequence
 from pathlib import Path
 
 import rich_click as click
 
 from freehold import paths
-from freehold.compose import document, images, record, report, volumes
+from freehold.compose import choice, document, images, record, report, validation, volumes
 from freehold.compose.inventory import Inventory
 from freehold.compose.plan import Plan, make
 from freehold.compose.service import Source
-from freehold.compose.stores import TITLES
 from freehold.controller import playbooks, prerequisites
 from freehold.controller.hints import hint
 from freehold.controller.progress import phase
@@ -25,14 +25,18 @@ from freehold.operations.services import service_secrets
 from freehold.service_data import secret_versions
 
 
-def run(inventory: str, place: Path, *, check: bool, yes: bool) -> int:
-    """Print the plan for the Compose file at `place`, and deploy it unless `check` is set.
+def run(inventory: str, places: Sequence[Path], *, check: bool, yes: bool) -> int:
+    """Print the plan for these Compose files, or for one folder, and deploy them unless `check` is set.
 
     Raises:
         UserError: the file cannot be deployed, the user declined, or a step failed.
     """
-    read, file = document.read(place, os.environ), record.file_of(inventory)
-    plan = make(read, Inventory.read(inventory))
+    choice.require(places, os.environ)
+    file, known = record.file_of(inventory), Inventory.read(inventory)
+    plan = make(document.read(places, os.environ, known), known)
+    if plan.is_possible:
+        with phase("validate"):
+            plan.problems += validation.problems(inventory, plan)
     print(report.text(plan), end="\n\n", flush=True)
     if not plan.is_possible:
         raise UserError("Nothing is changed. Fix the lines marked STOP (docs/how-to/compose.md).")
@@ -44,7 +48,7 @@ def run(inventory: str, place: Path, *, check: bool, yes: bool) -> int:
     folder = state / "compose" / plan.project
     with locked(folder.parent / ".lock"):
         archives = _add_images(plan, state, folder)
-        _record(inventory, plan, file)
+        _record(inventory, plan, file, is_validated=record.read(file) == known.projects)
         converge.converge(inventory)
         for old in set(folder.glob("*.tar")) - archives:
             old.unlink()
@@ -53,24 +57,21 @@ def run(inventory: str, place: Path, *, check: bool, yes: bool) -> int:
 
 
 def _ask(plan: Plan) -> None:
-    questions = [
-        f"Replace {one.service.key} by the platform's {TITLES[one.kind]}, without its data?" for one in plan.new_stores
-    ]
-    for question in questions + [f"Stop and remove {name}?" for name in plan.removed]:
+    for question in plan.questions:
         if not sys.stdin.isatty():
             raise click.UsageError(f"{question} To agree, give --yes, or YES=1 with make.")
         if not click.confirm(question, err=True):
-            raise UserError("Nothing is changed. To use a server of your own, see docs/how-to/compose.md#stores.")
+            raise UserError("Nothing is changed. See docs/how-to/compose.md for your choices.")
 
 
-def _record(inventory: str, plan: Plan, file: Path) -> None:
-    """Put the entries into the inventory and the secrets into the vault, if the inventory is valid with them."""
+def _record(inventory: str, plan: Plan, file: Path, *, is_validated: bool) -> None:
+    """Write the entries and the secrets. If another deploy came after the plan, validate the inventory again."""
     secrets, known = {one.name: one.secrets for one in plan.applications}, record.read(file, record.NAMES)
     gone = {name: {key: "" for key in known.get(name, []) if key not in now} for name, now in secrets.items()}
     names = {name: sorted(now) for name, now in secrets.items()}
     with record.changed(file, plan.project, [one.entry for one in plan.applications], names, plan.owner):
-        # A secret that became a setting is still in the vault, and would be refused as a duplicate.
-        playbooks.play(inventory, "validate", variables={secret_versions.VARIABLE: {}} if any(gone.values()) else None)
+        if not is_validated:
+            playbooks.play(inventory, "validate", variables=validation.variables(plan))
         service_secrets.store(inventory, secrets)
         service_secrets.store(inventory, gone, secret_versions.REMOVED)
 

@@ -1,95 +1,86 @@
-"""Find and read a Compose file. Each scalar stays the text that its author wrote, also `22:22` and `no`."""
+"""Let Docker Compose read the files of a project, as far as they are inside it."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import re
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-import yaml
+from freehold.compose import choice, origin, outline
+from freehold.compose.boundary import Boundary
+from freehold.compose.filled import names_in
+from freehold.compose.inventory import Inventory
+from freehold.compose.parser import Parser
+from freehold.compose.references import References
+from freehold.compose.texts import slug
+from freehold.errors import UserError
+from freehold.model.forms import NAME_PATTERN, visible
 
-from freehold.compose.variables import MAX_BYTES, MAX_DEPTH, Variables, read_text
-from freehold.errors import MISUSED, UserError
-
-NAMES = ("compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml")
-# Each node counts, so that aliases of empty lists reach the limit too.
-NODE_BYTES = 8
-
-
-class NoFileError(UserError):
-    """There is no Compose file."""
-
-    status = MISUSED
+PROJECT = "COMPOSE_PROJECT_NAME"
 
 
 @dataclass(frozen=True)
 class Document:
-    """A Compose file with its anchors and variables resolved."""
+    """The merged files in Compose's long form. `content` is empty if one of them may not be read."""
 
-    file: Path
+    project: str
     content: dict[str, Any]
-    variables: Variables
+    choice: choice.Choice
+    origin: origin.Origin
+    parser: Parser
+    boundary: Boundary
 
 
-def read(place: Path, environment: Mapping[str, str]) -> Document:
-    """Return the Compose file that `place` is or contains. `environment` overrides its .env."""
-    file = next((one for one in (place, *(place / name for name in NAMES)) if one.is_file()), None)
-    if file is None:
-        raise NoFileError(f"Found no compose.yaml at {place}. Give the path of one, or a service and its image.")
-    variables = Variables(environment, shell=frozenset(environment))
-    if (dotenv := file.with_name(".env")).is_file():
-        variables.values = {**variables.read(dotenv), **environment}
-    try:
-        root = yaml.compose(read_text(file), yaml.SafeLoader)
-    except (yaml.YAMLError, RecursionError) as error:
-        # The error's own text quotes the line, which may have a password.
-        line = f", line {mark.line + 1}" if (mark := getattr(error, "problem_mark", None)) else ""
-        raise UserError(f"{file}{line}: invalid YAML. Check the indentation, quotes and anchors.") from None
-    content = root and _Reader(file, variables).value(root)
-    if not isinstance(content, dict) or not isinstance(content.get("services"), dict):
-        raise UserError(f"{file} must have a mapping `services`.")
-    return Document(file, content, variables)
+def read(places: Sequence[Path], shell: Mapping[str, str], inventory: Inventory) -> Document:
+    """Return the project of these files, or of one folder. The variables of `shell` override its .env."""
+    chosen = None if len(places) == 1 and places[0].is_dir() else choice.named(places)
+    main = chosen.files[0] if chosen else choice.main_file(places[0]) or places[0] / choice.NAMES[0]
+    source = origin.of(main)
+    parser, boundary = Parser(main.parent, shell), Boundary(source.root, inventory)
+    _add_dotenv(main.parent, parser, boundary)
+    if not chosen:
+        chosen = choice.of_folder(main.parent, parser.setting("COMPOSE_FILE"), parser.setting("COMPOSE_PATH_SEPARATOR"))
+        # Git may track the first file of COMPOSE_FILE, if there is no main file.
+        if not main.exists() and chosen.files[0].resolve().is_relative_to(folder := main.parent.resolve()):
+            tracked = origin.of(chosen.files[0])
+            source = tracked if folder.is_relative_to(tracked.root) else source
+            boundary.root = source.root
+    files = [file for file in chosen.files if chosen.is_named or boundary.allows("files", file)]
+    if files and files[0].parent != parser.folder:
+        parser.folder = files[0].parent
+        _add_dotenv(parser.folder, parser, boundary)
+    project = _project(files, main, parser)
+    if chosen.add_override(project, inventory) and boundary.allows("files", chosen.files[-1]):
+        project = _project(files := chosen.files, main, parser)
+    chosen.compare(project, inventory)
+    parser.project = boundary.project = project
+    references, content = References(parser, boundary), {}
+    for file in () if boundary.has_refused else files:
+        references.follow(file, parser.folder)
+    if not boundary.has_refused:
+        content = parser.config(files)
+        content = references.marks().apply(content)
+    return Document(project, content, chosen, source, parser, boundary)
 
 
-@dataclass
-class _Reader:
-    file: Path
-    variables: Variables
-    size: int = 0
+def _add_dotenv(folder: Path, parser: Parser, boundary: Boundary) -> None:
+    if (file := folder / ".env").is_file() and boundary.allows(".env", file):
+        parser.add_dotenv(file)
 
-    def place(self, node: yaml.Node) -> str:
-        return f"{self.file}, line {node.start_mark.line + 1}"
 
-    def value(self, node: yaml.Node, depth: int = 0) -> object:
-        self.size += NODE_BYTES
-        if self.size > MAX_BYTES or depth > MAX_DEPTH:
-            raise UserError(f"{self.file} is too large with its aliases. The limits are 1 MiB and {MAX_DEPTH} levels.")
-        if node.tag.endswith((":null", "!reset")):
-            return None
-        if isinstance(node, yaml.SequenceNode):
-            return [self.value(item, depth + 1) for item in node.value]
-        if isinstance(node, yaml.MappingNode):
-            return self.mapping(node, depth)
-        text = self.variables.fill(node.value, self.place(node))
-        if "\0" in text:
-            raise UserError(f"{self.place(node)}: remove the null character.")
-        self.size += max(len(text), len(node.value))
-        return text
-
-    def mapping(self, node: yaml.MappingNode, depth: int) -> dict[str, object]:
-        own: dict[str, object] = {}
-        merged: dict[str, object] = {}
-        for key, child in node.value:
-            if not isinstance(key.value, str) or key.value in own:
-                raise UserError(f"{self.place(key)}: a key must be a text that its mapping has only once.")
-            self.size += len(key.value)
-            value = self.value(child, depth + 1)
-            if not key.tag.endswith(":merge"):
-                own[key.value] = value
-                continue
-            for other in value if isinstance(value, list) else [value]:
-                if not isinstance(other, dict):
-                    raise UserError(f"{self.place(key)}: `<<` must name mappings.")
-                merged = other | merged
-        return merged | own
+def _project(files: Sequence[Path], main: Path, parser: Parser) -> str:
+    """Return the name of the project. Compose would drop its dots and spaces, and name it after any folder."""
+    documents = [one for file in files for one in outline.read(file).documents]
+    written = [name for one in documents for name in outline.texts(outline.below([one], "name"))[:1]]
+    if not (name := parser.setting(PROJECT)) and written:
+        parser.named.update(names_in(written[-1]))
+        # Compose always sets this variable, so the text gets one that is not set.
+        (name,) = parser.fill([written[-1].replace(PROJECT, f"{PROJECT}_")])
+        parser.unset.discard(f"{PROJECT}_")
+    project = slug(name or origin.folder(main).name)
+    if not re.fullmatch(NAME_PATTERN, project):
+        rule = "at most 40 characters that start with a letter"
+        raise UserError(visible(f"{main.name}: name must be set to {rule} (it is `{project}`)."))
+    return project

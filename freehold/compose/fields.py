@@ -8,7 +8,7 @@ import shlex
 from dataclasses import dataclass
 from typing import Any
 
-from freehold.compose.variables import Filled
+from freehold.compose.filled import Filled
 from freehold.errors import UserError
 from freehold.model.forms import visible
 

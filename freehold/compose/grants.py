@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from fnmatch import fnmatchcase
@@ -15,7 +14,6 @@ import yaml
 from freehold.compose import routes, uses
 from freehold.compose.document import Document
 from freehold.compose.inventory import Inventory, whole_number
-from freehold.compose.origin import Origin
 from freehold.compose.record import Owner
 from freehold.compose.service import Service
 from freehold.model.needs import OWN_KINDS
@@ -42,7 +40,8 @@ FREE = {
 class Reach:
     """Judges what the services of one project name. `missing` collects the lines that would grant the rest."""
 
-    def __init__(self, project: str, inventory: Inventory, origin: Origin) -> None:
+    def __init__(self, document: Document, inventory: Inventory) -> None:
+        project, origin, self._document = document.project, document.origin, document
         self.missing: list[str] = []
         self._project, self._inventory, self._origin = project, inventory, origin
         self._previous = inventory.projects.get(project, [])
@@ -153,30 +152,24 @@ class Reach:
         site = self._inventory.site
         return [one["name"] for one in self._others if any(routes.takes(route, other, site) for other in one["routes"])]
 
-    def file_problems(self, document: Document) -> Iterator[str]:
-        """Yield a message if the file takes the name of another project, or its .env leads elsewhere."""
+    def file_problems(self) -> Iterator[str]:
+        """Yield a message if the file takes the name of another project, or refers to files elsewhere."""
         if (source := self._origin.source) != self._source:
             reason = f"the project {self._project} is deployed from {self._source}, but this file is from {source}"
             yield from self._refuse("name", reason, "source", source)
-        yield from self._path(".env", document.file.with_name(".env").resolve())
+        for key, path in self._document.boundary.asked:
+            yield from self._path(key, path)
 
     def _path(self, key: str, path: Path) -> list[str]:
-        root = self._origin.root
-        name = os.path.relpath(path, root)
-        reason = "" if path.is_relative_to(root) else f"{name} is outside of {root}"
-        if any(map(path.is_relative_to, self._inventory.folders)):
-            reason = f"{name} is in a folder with the platform's secrets"
-        # .dockerignore does not count, because the file's author writes it too.
-        elif inside := [one for one in self._inventory.folders if one.is_relative_to(path)]:
-            reason = f"the folder {path} contains the platform's secrets in {inside[0].relative_to(path)}"
-        return self._refuse(key, reason, "path", name)
+        boundary = self._document.boundary
+        return self._refuse(key, boundary.reason(path), "path", boundary.name(path))
 
     def owner(self) -> Owner:
         """Return what the project owns after the deploy. A grant gives no ownership, so that it can be taken back."""
         names: dict[str, list[str]] = {}
         for kind, name in sorted(self._owned):
             names.setdefault(kind, []).append(name)
-        return Owner(self._source, names)
+        return Owner(self._source, names, self._document.choice.further)
 
 
 def _pairs(owner: Owner) -> set[tuple[str, str]]:

@@ -44,7 +44,7 @@ def source_of(service: Service, services: Sequence[Service]) -> Source:
         if not image:
             service.problems.append("It has no image. Set `image` or `build`.")
         return Source(image, options=tuple(options), always_pull=service.fields.text("pull_policy") == "always")
-    build = builder.fields.below("build", "context")
+    build = builder.fields.below("build")
     if re.search("://|^git@", build.text("context")):
         service.problems.append("build: the context must be a folder on this machine. Clone the repository.")
         return Source()

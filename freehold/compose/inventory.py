@@ -32,13 +32,17 @@ class Inventory:
     site: str = ""
     # All services that have run, also removed ones.
     known_names: Collection[str] = ()
-    # By service: the names of its secrets in the vault, and those of them that came from a Compose file.
-    secrets: Mapping[str, Collection[str]] = field(default_factory=dict)
+    # By service: its secrets in the vault, and the names of those that came from a Compose file.
+    secrets: Mapping[str, Mapping[str, str]] = field(default_factory=dict, repr=False)
     secrets_from_files: Mapping[str, Collection[str]] = field(default_factory=dict)
     # The inventory's own folder, and its state folder.
     folders: Collection[Path] = ()
     # What a need can have without a grant, by the key of that grant. It lacks those that have no limit.
     quotas: Mapping[str, int] = field(default_factory=dict)
+
+    def files_of(self, project: str) -> list[str] | None:
+        """Return the further Compose files of a project's last deploy, or None if that recorded none."""
+        return self.owners.get(project, record.Owner()).files
 
     @classmethod
     def read(cls, name: str) -> Inventory:
@@ -60,7 +64,10 @@ class Inventory:
             grants=grants,
             site=urlsplit(found["topology_url"]).hostname or "",
             known_names=service_numbers.names(found["topology_state_dir"]) | set(stored),
-            secrets={service: sorted(secret_versions.current(stored, service)) for service in stored},
+            secrets={
+                service: {name: one.value for name, one in sorted(secret_versions.current(stored, service).items())}
+                for service in stored
+            },
             secrets_from_files=record.read(file, record.NAMES),
             folders=[Path(one).resolve() for one in (paths.inventory(name), found["topology_state_dir"]) if one],
             quotas=_quotas(_first(hosts, "postgres"), _first(hosts, "rabbitmq")),

@@ -7,7 +7,7 @@ import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
-from freehold.compose.service import slug
+from freehold.compose.texts import slug
 
 # Many applications keep their file in such a folder. With its name, they would share services and data.
 COMMON_FOLDERS = ("docker", "compose", "docker-compose", "podman", "deploy", "deployment", "contrib")

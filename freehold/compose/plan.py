@@ -7,26 +7,28 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from freehold.compose import dependencies, entries, images, keys, origin, ports, settings, stores, volumes
-from freehold.compose.document import Document
+from freehold.compose import dependencies, entries, images, keys, ports, settings, stores, upgrade, volumes
+from freehold.compose.document import PROJECT, Document
 from freehold.compose.fields import Fields
 from freehold.compose.grants import Reach
 from freehold.compose.inventory import Inventory
 from freehold.compose.record import Owner
-from freehold.compose.service import Service, slug
+from freehold.compose.service import Service
+from freehold.compose.texts import slug
 from freehold.model.forms import NAME_PATTERN
 from freehold.model.services import text_problems
 
 # The proxies know Keycloak, Grafana and the log search by these names.
 PLATFORM_SERVICES = ("identity", "grafana", "logs")
-TOP_KEYS = ("services", "name", "version", "volumes", "networks", "secrets", "configs")
+TOP_KEYS = ("services", "name", "volumes", "networks", "secrets", "configs")
 
 
 @dataclass
 class Plan:
     """What a deploy would do. `previous` has the entries of the project's last deploy.
 
-    `grants` has the lines that the inventory lacks, and `owner` what the project owns after the deploy.
+    `grants` has the lines that the inventory lacks, and `owner` what the project owns after the deploy. The user must
+    agree to each of the `questions`.
     """
 
     project: str
@@ -38,6 +40,9 @@ class Plan:
     problems: list[str] = field(default_factory=list)
     grants: list[str] = field(default_factory=list)
     owner: Owner = field(default_factory=Owner)
+    files: list[str] = field(default_factory=list)
+    questions: list[str] = field(default_factory=list)
+    has_dropped_secrets: bool = False
 
     @property
     def is_possible(self) -> bool:
@@ -58,15 +63,16 @@ class Plan:
 
 def make(document: Document, inventory: Inventory) -> Plan:
     """Return the plan for a file. Raises UserError if a value has the wrong form."""
-    top, variables = Fields(document.content, f"{document.file.name}: "), document.variables
-    folder = origin.folder(document.file).name
-    project = slug(variables.values.get("COMPOSE_PROJECT_NAME") or top.text("name") or folder)
-    if not re.fullmatch(NAME_PATTERN, project):
-        raise top.wrong("name", f"set to at most 40 characters that start with a letter (it is `{project}`)")
-    given = top.below("services")
+    project, chosen = document.project, document.choice
+    given = Fields(document.content, f"{chosen.files[0].name}: ").below("services")
     services = [Service(key, f"{project}-{slug(key)}", given.below(key), document, project) for key in given.values]
-    plan = Plan(project, services, inventory.projects.get(project, []))
-    profiles = {one.strip() for one in variables.values.get("COMPOSE_PROFILES", "").split(",")}
+    previous = inventory.projects.get(project, [])
+    plan = Plan(project, services, previous, notes=[*chosen.notes], problems=[*chosen.problems], files=chosen.names)
+    if document.boundary.has_refused:
+        plan.previous = []  # without the services, it cannot tell what is removed
+        _check_reach(plan, document, inventory)
+        return plan
+    profiles = {one.strip() for one in document.parser.setting("COMPOSE_PROFILES").split(",")}
     active = {one.key: one for one in services if _is_active(one, profiles)}
     _sort(plan, active)
     used = {one: dependencies.stores_of(one, plan.replaced, active) for one in plan.applications}
@@ -82,7 +88,29 @@ def make(document: Document, inventory: Inventory) -> Plan:
     _check_reach(plan, document, inventory)
     _check_volumes(plan)
     _check_file(plan, document)
+    plan.questions += chosen.questions + _questions(plan)
+    if previous and inventory.files_of(project) is None:
+        _check_upgrade(plan, document, inventory)
     return plan
+
+
+def _questions(plan: Plan) -> list[str]:
+    replaced = [
+        f"Replace {one.service.key} by the platform's {stores.TITLES[one.kind]}, without its data? "
+        + stores.LIMITS[one.kind]
+        for one in plan.new_stores
+    ]
+    return replaced + [f"Stop and remove {name}? The data of its needs stays." for name in plan.removed]
+
+
+def _check_upgrade(plan: Plan, document: Document, inventory: Inventory) -> None:
+    """Report what differs for a project that Freehold 0.1.0 deployed."""
+    plan.questions += upgrade.questions(plan.applications, plan.previous, inventory)
+    if PROJECT in document.parser.named and (left := _left_volumes(plan)):
+        plan.problems.append(
+            f"volumes: the last deploy mounted {', '.join(left)}, when ${{{PROJECT}}} had no value. To keep the "
+            "files, write that name without the variable."
+        )
 
 
 def _is_active(service: Service, profiles: set[str]) -> bool:
@@ -145,12 +173,13 @@ def _check_clashes(plan: Plan, inventory: Inventory) -> None:
 
 def _check_reach(plan: Plan, document: Document, inventory: Inventory) -> None:
     """Report what is outside the project and not granted, and find the secrets that the services already have."""
-    reach = Reach(plan.project, inventory, origin.of(document.file))
-    plan.problems += reach.file_problems(document)
+    reach = Reach(document, inventory)
+    plan.problems += reach.file_problems()
     for one in plan.services:
         one.problems += reach.problems(one)
         by_file = inventory.secrets_from_files.get(one.name, ())
         one.other_secrets = [name for name in inventory.secrets.get(one.name, ()) if name not in by_file]
+        plan.has_dropped_secrets |= one in plan.applications and not one.secrets.keys() >= set(by_file)
     plan.grants, plan.owner = reach.missing, reach.owner()
     if plan.previous and plan.project not in inventory.owners:
         plan.notes.append(
@@ -159,13 +188,18 @@ def _check_reach(plan: Plan, document: Document, inventory: Inventory) -> None:
         )
 
 
-def _check_volumes(plan: Plan) -> None:
-    """Report volumes that get the same name, and those of the last deploy that no service mounts."""
+def _left_volumes(plan: Plan) -> list[str]:
+    """Return the volumes of the last deploy that no service mounts."""
 
     def names(found: Iterable[Mapping[str, Any]]) -> set[str]:
         return {item.partition(":")[0] for one in found for item in one.get("volumes", [])}
 
-    if left := sorted(names(plan.previous) - names(one.entry for one in plan.applications)):
+    return sorted(names(plan.previous) - names(one.entry for one in plan.applications))
+
+
+def _check_volumes(plan: Plan) -> None:
+    """Report volumes that get the same name, and those of the last deploy that no service mounts."""
+    if left := _left_volumes(plan):
         plan.notes.append(f"No service mounts the volume {', '.join(left)} any more. Its files stay.")
     sources = {mount.source for one in plan.applications for mount in volumes.mounts(one) if mount.kind == "volume"}
     if alike := sorted(one for one in sources if sum(slug(other) == slug(one) for other in sources) > 1):
@@ -178,9 +212,7 @@ def _check_file(plan: Plan, document: Document) -> None:
             plan.problems.append(f"{key}: not supported at the top of the file. Put everything below `services`.")
     if not plan.applications and not plan.previous:
         plan.problems.append("The file has no application to deploy. Check `profiles` and `x-freehold`.")
-    if unset := sorted(document.variables.unset):
+    if unset := sorted(document.parser.unset):
         plan.notes.append(f"Empty, because neither .env nor your shell sets them: {', '.join(unset)}.")
-    if from_shell := sorted(document.variables.used & document.variables.shell):
+    if from_shell := sorted(document.parser.named & document.parser.shell.keys()):
         plan.notes.append(f"It reads these variables of your shell: {', '.join(from_shell)}.")
-    for file in sorted(set(document.file.parent.glob("*compose.override.y*ml")) - {document.file}):
-        plan.notes.append(f"{file.name} is not read. Move what production needs into {document.file.name}.")

@@ -7,7 +7,6 @@ from typing import Any
 
 from freehold.compose.service import ONLY_LOCAL, Service
 
-PORT = r"(?:(.*?):)??(?:[0-9-]*:)?([0-9]{1,5})(-[0-9]+)?(?:/(\w+))?"
 LOCAL_URL = re.compile(
     r"(?:http://|(?<![\w/.-]))(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1\])(?::([0-9]{1,5}))?(/[^\s'\"`|;&)#]*)?"
 )
@@ -23,7 +22,7 @@ def web_keys(service: Service) -> dict[str, Any]:
     published, others = _published(service)
     checked, path = _check(service)
     chosen = int(service.extension.number("port"))
-    exposed = [int(found[2]) for text in service.fields.texts("expose") if (found := re.fullmatch(PORT, text))]
+    exposed = [int(found[0]) for text in service.fields.texts("expose") if (found := re.match("[0-9]{1,5}", text))]
     offered = list(published) or list(filter(None, [checked, *exposed]))
     port = chosen or (checked if checked in offered else next(iter(offered), 0))
     if lost := ", ".join(one for one in (*map(str, published), *others) if one != str(port)):
@@ -66,14 +65,14 @@ def check_host_names(service: Service) -> None:
 def _published(service: Service) -> tuple[dict[int, bool], list[str]]:
     """Return the ports that may speak HTTP, each with whether it is bound to one address, and the other ports."""
     ports, others = {}, []
-    for one in service.fields.each("ports", "target"):
-        if not (found := re.fullmatch(PORT, one.text("target"))) or not 0 < int(found[2]) < 2**16:
+    for one in service.fields.each("ports"):
+        port, protocol = int(one.number("target")), one.text("protocol") or "tcp"
+        if not 0 < port < 2**16:
             raise service.fields.wrong("ports", "a list of ports such as 8080:80")
-        port, protocol = int(found[2]), found[4] or one.text("protocol") or "tcp"
-        if found[3] or protocol != "tcp" or (port in NOT_HTTP and port != service.extension.number("port")):
-            others.append(f"{port}{found[3] or ''}/{protocol}")
+        if protocol != "tcp" or (port in NOT_HTTP and port != service.extension.number("port")):
+            others.append(f"{port}/{protocol}")
         else:
-            ports[port] = bool((found[1] or one.text("host_ip")).strip("0.:[]"))
+            ports[port] = bool(one.text("host_ip").strip("0.:[]"))
     return ports, others
 
 
@@ -82,7 +81,7 @@ def _check(service: Service) -> tuple[int, str]:
     check = service.fields.below("healthcheck")
     test = " ".join(check.texts("test"))
     test = re.sub(r"\$\{?(\w*PORT)\b\}?", lambda name: service.environment.get(name[1], name[0]), test)
-    found = LOCAL_URL.search(test)
+    found = LOCAL_URL.search(re.sub(r"--noproxy[ =]\S+", "", test))
     if check.flag("disable") or not found or not re.search("curl|wget|http://", test) or re.search("[$?]", found[0]):
         return 0, ""
     return int(found[1] or 80), found[2] or "/"

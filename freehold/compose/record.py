@@ -25,10 +25,14 @@ HEAD = "---\n# Written by `freehold deploy` from Compose files. Commit it, and m
 
 @dataclass(frozen=True)
 class Owner:
-    """Where the file of a project comes from, and the names of all services and stores that it has had, by kind."""
+    """Where the file of a project comes from, and the names of all services and stores that it has had, by kind.
+
+    `files` are the Compose files of its last deploy other than the main one. 0.1.0 recorded none.
+    """
 
     source: str = ""
     names: dict[str, list[str]] = field(default_factory=dict)
+    files: list[str] | None = None
 
 
 def file_of(inventory: str) -> Path:
@@ -66,7 +70,7 @@ def owners(file: Path) -> dict[str, Owner]:
     try:
         return {project: Owner(**values) for project, values in read(file, OWNERS).items()}
     except (TypeError, AttributeError):
-        raise UserError(f"{file}: each of {OWNERS} can have only `source` and `names`. Restore the file.") from None
+        raise UserError(f"{file}: each of {OWNERS} can have `source`, `names` and `files`. Restore the file.") from None
 
 
 @contextmanager

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 from freehold.compose import uses
@@ -11,33 +11,41 @@ from freehold.compose.plan import Plan
 from freehold.compose.service import Service
 from freehold.model.forms import visible
 
-LIMITS = "Replicas have no capabilities, and write only to /tmp, volumes and `writable` folders."
 GRANT_ADVICE = "If you agree, add these lines to the list in group_vars/all/main.yml of the inventory, or start it:"
 EGRESS = {"names": "name servers", "internet": "port 443 of public addresses"}
 
 
 def text(plan: Plan) -> str:
-    """Return the plan as users read it."""
-    lines = [f"Plan for {plan.project}", *_remarks([LIMITS, *plan.notes], plan.problems)]
+    """Return the plan as users read it: first what they must change or agree to, then each service."""
+    stops = [*plan.problems, *_of_services(plan, lambda one: one.problems)]
+    lines = [f"Plan for {plan.project}, from {', '.join(plan.files)}", *_rows("STOP", stops)]
+    if plan.grants:
+        lines += ["", GRANT_ADVICE, "", f"{GRANTS}:", *plan.grants, ""]
+    lines += _rows("question", plan.questions)
+    lines += _rows("note", [*plan.notes, *_of_services(plan, lambda one: one.notes)])
     for one in plan.services:
         kind = "web service" if one.entry.get("routes") else "service" if one.problems else "worker"
-        lines += ["", f"{one.key}: {one.outcome or f'{kind} {one.name}'}"]
+        lines += [""] * bool(lines[-1]) + [f"{one.key}: {one.outcome or f'{kind} {one.name}'}"]
         lines += [_row(name, value) for name, value in _facts(one) if value] if one.entry else []
-        lines += _remarks(one.notes, one.problems)
-    for name in plan.removed:
-        lines += ["", f"{name}: stops and is removed. The data of its needs stays"]
-    if plan.grants:
-        lines += ["", GRANT_ADVICE, "", f"{GRANTS}:", *plan.grants]
     # Otherwise a text of the file could forge or hide lines.
-    return "\n".join(map(visible, lines))
+    return "\n".join(map(visible, lines)).rstrip()
+
+
+def _of_services(plan: Plan, remarks: Callable[[Service], list[str]]) -> list[str]:
+    """Return each remark once, after the services that it is about."""
+    keys: dict[str, list[str]] = {}
+    for one in plan.services:
+        for remark in dict.fromkeys(remarks(one)):
+            keys.setdefault(remark, []).append(one.key)
+    return [f"[{', '.join(found)}] {remark}" for remark, found in keys.items()]
 
 
 def _row(name: str, value: object) -> str:
     return f"  {name:<10}{value}"
 
 
-def _remarks(notes: list[str], problems: list[str]) -> list[str]:
-    return [_row(name, one) for name, texts in (("note", notes), ("STOP", problems)) for one in dict.fromkeys(texts)]
+def _rows(name: str, texts: list[str]) -> list[str]:
+    return [_row(name, one) for one in dict.fromkeys(texts)]
 
 
 def _facts(service: Service) -> Iterator[tuple[str, object]]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import re
+import os
 from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
@@ -10,10 +10,10 @@ from typing import Any
 
 from freehold.compose.document import Document
 from freehold.compose.fields import Fields
-from freehold.compose.variables import Filled
+from freehold.compose.filled import Filled
 
 EXTENSION = "x-freehold"
-ONLY_LOCAL = "move it to compose.override.yaml, which Freehold does not read"
+ONLY_LOCAL = "move it to a file that you do not deploy"
 
 
 @dataclass(frozen=True)
@@ -55,30 +55,34 @@ class Service:
 
     def path(self, text: str) -> Path:
         """Return a path that the file names."""
-        return (self.document.file.parent / (Path(text).expanduser() if text.startswith("~/") else text)).resolve()
+        return Path(os.path.realpath(self.document.parser.folder / text))
 
     def variables(self, fields: Fields, key: str) -> dict[str, str]:
         """Return variables. One without a value gets that of the shell or of .env, if there is one."""
-        known = self.document.variables
+        given = fields.pairs(key)
+        bare = {name: None for name, value in given.items() if value is None}
+        known = self.document.parser.resolve(bare) if bare else {}
         return {
-            name: Filled(known.take(name)) if value is None else value
-            for name, value in fields.pairs(key).items()
-            if value is not None or name in known.values
+            name: Filled(known[name]) if value is None else value
+            for name, value in given.items()
+            if value is not None or name in known
         }
 
     @cached_property
     def environment(self) -> dict[str, str]:
         """Return the variables of its containers."""
-        found: dict[str, str] = {}
-        for one in self.fields.each("env_file", "path"):
+        files = []
+        for one in self.fields.each("env_file"):
             file = self.path(one.text("path"))
             self.files.append(("env_file", file))
-            if one.text("format"):
-                self.problems.append("env_file: `format` is not supported. Put the values in single quotes instead.")
-            elif file.exists():
-                found |= {name: Filled(value) for name, value in self.document.variables.read(file).items()}
+            if not self.document.boundary.is_open(file):
+                continue
+            if file.exists():
+                files.append((file, one.text("format")))
             elif one.flag("required", default=True):
-                self.problems.append(f"env_file: {one.text('path')} does not exist. Create it.")
+                self.problems.append(f"env_file: {self.document.boundary.name(file)} does not exist. Create it.")
+        resolved = self.document.parser.resolve(self.fields.pairs("environment"), files) if files else {}
+        found: dict[str, str] = {name: Filled(value) for name, value in resolved.items()}
         return found | self.variables(self.fields, "environment") | self.variables(self.extension, "settings")
 
     def holder(self, key: str) -> Fields:
@@ -93,8 +97,6 @@ class Service:
     def dependencies(self) -> dict[str, str]:
         """Return the services that it depends on, each with its condition."""
         found = {link.partition(":")[0]: "" for link in self.fields.texts("links")}
-        if not isinstance(self.fields.values.get("depends_on"), dict):
-            return found | dict.fromkeys(self.fields.texts("depends_on"), "")
         given = self.fields.below("depends_on")
         return found | {key: given.below(key).text("condition") for key in given.values}
 
@@ -102,14 +104,8 @@ class Service:
     def hosts(self) -> list[str]:
         """Return the host names that Compose gives it."""
         names = [self.key, self.fields.text("container_name"), self.fields.text("hostname")]
-        if isinstance(self.fields.values.get("networks"), dict):
-            networks = self.fields.below("networks")
-            names += [alias for key in networks.values for alias in networks.below(key).texts("aliases")]
+        networks = self.fields.below("networks")
+        names += [alias for key in networks.values for alias in networks.below(key).texts("aliases")]
         others = Fields(self.document.content, "").below("services")
         links = [link.partition(":") for key in others.values for link in others.below(key).texts("links")]
         return list(dict.fromkeys(filter(None, names + [alias for key, _, alias in links if key == self.key])))
-
-
-def slug(text: str) -> str:
-    """Return a text in the letters that names of services may have."""
-    return re.sub("[^a-z0-9]+", "-", text.lower()).strip("-")

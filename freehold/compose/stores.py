@@ -10,12 +10,12 @@ from freehold.compose import volumes
 from freehold.compose.service import ONLY_LOCAL, Service
 
 IMAGES = {"postgres": "postgres(ql)?|pgvector", "valkey": "redis|valkey", "rabbitmq": "rabbitmq"}
-TITLES = {"postgres": "PostgreSQL", "valkey": "Valkey", "rabbitmq": "RabbitMQ"}
-NOTES = {
-    "postgres": "All replicas share 10 connections, unless you set `connections`. Clients must use TLS.",
+LIMITS = {
+    "postgres": "Clients must use TLS, and share 10 connections unless you set `connections`.",
     "valkey": "It has 64 MB for data, unless you set `memory_mb`.",
     "rabbitmq": "Clients must use TLS. Durable queues are quorum queues, which refuse global QoS.",
 }
+TITLES = {"postgres": "PostgreSQL", "valkey": "Valkey", "rabbitmq": "RabbitMQ"}
 
 
 @dataclass(eq=False)
@@ -42,7 +42,6 @@ def replace(service: Service) -> Store | None:
         # Under Compose, programs may create tables and keep sessions.
         options |= {"owner": True} | ({"extensions": ["vector"]} if image == "pgvector" else {})
     service.outcome = f"replaced by the platform's {TITLES[kind]}, as {service.name}"
-    service.notes += ["It starts empty: the data of a volume is not copied.", NOTES[kind]]
     unused = [key for key in ("command", "ports", "deploy", "configs") if service.fields.values.get(key)]
     for mount in volumes.mounts(service):
         if "initdb" in mount.target or "definitions" in mount.target:
@@ -51,6 +50,6 @@ def replace(service: Service) -> Store | None:
             )
         elif re.search("/etc/|conf", mount.target):
             unused.append(mount.target)
-    listed = ", ".join(["the image's version", *unused])
-    service.notes.append(f"Not used, because the platform configures the server: {listed}.")
+    if unused:
+        service.notes.append(f"Not used, because the platform configures the server: {', '.join(unused)}.")
     return Store(service, kind, options)

@@ -8,7 +8,8 @@ from dataclasses import dataclass, field
 from pathlib import PurePosixPath
 
 from freehold.compose.fields import Fields
-from freehold.compose.service import ONLY_LOCAL, Service, slug
+from freehold.compose.service import ONLY_LOCAL, Service
+from freehold.compose.texts import slug
 from freehold.model.forms import NAME_PATTERN
 from freehold.model.volumes import GROUP, TEMPORARY
 
@@ -35,12 +36,8 @@ class Folders:
 def mounts(service: Service) -> list[Mount]:
     """Return what a service mounts."""
     found = [Mount("tmpfs", "", text.partition(":")[0].rstrip("/")) for text in service.fields.texts("tmpfs")]
-    for one in service.fields.each("volumes", "short"):
-        source, target, is_read_only = one.text("source"), one.text("target"), one.flag("read_only")
-        if short := one.text("short"):
-            source, target, *options = short.split(":") if ":" in short else ("", short)
-            is_read_only = "ro" in ",".join(options).split(",")
-        kind = one.text("type") or ("bind" if source.startswith((".", "/", "~")) else "volume")
+    for one in service.fields.each("volumes"):
+        kind, source, target, is_read_only = *map(one.text, ("type", "source", "target")), one.flag("read_only")
         found.append(Mount(kind, source, target.rstrip("/"), is_read_only, bool(one.below("volume").text("subpath"))))
     return found
 
@@ -70,6 +67,11 @@ def _named(service: Service, mount: Mount) -> str:
     return f"{name}:{mount.target}{':ro' * mount.is_read_only}"
 
 
+def _shown(service: Service, mount: Mount) -> str:
+    """Return the source of a mount as the file has it. Compose makes it absolute."""
+    return mount.source.replace(f"{service.document.parser.folder}/", "./", 1)
+
+
 def folders(service: Service) -> Folders:
     """Return the folders that are writable and the volumes, and report each other mount."""
     chosen = [folder.rstrip("/") for folder in service.extension.texts("writable")]
@@ -84,14 +86,19 @@ def folders(service: Service) -> Folders:
             service.notes.append(f"volumes: each replica has its own {one.target} of 64 MB, which a restart resets.")
         elif one.target in (*code, "/etc/localtime", "/etc/timezone") or uncovers:
             service.notes.append(f"volumes: {one.target} is not mounted. It has the image's files, and is read-only.")
+        elif re.match("[A-Za-z]:", one.target):
+            service.problems.append(
+                f"volumes: Compose reads {one.target} as a path on a Windows drive. Give the volume a longer key, and "
+                f"keep its files with `name: {service.project}-{one.target[0]}`."
+            )
         elif one.target.endswith(".sock"):
             service.problems.append(
                 f"volumes: replicas get no socket of a host, such as {one.target}. Set `x-freehold: {{skip: true}}`."
             )
         elif one.kind == "bind":
             service.problems.append(
-                f"volumes: the hosts do not have {one.source}. Copy code and settings into the image, and store data "
-                f"in the database, a bucket or a named volume. Then {ONLY_LOCAL}."
+                f"volumes: the hosts do not have {_shown(service, one)}. Copy code and settings into the image, and "
+                f"store data in the database, a bucket or a named volume. Then {ONLY_LOCAL}."
             )
         elif one.kind == "volume" and one.source:
             result.volumes.append(_named(service, one))

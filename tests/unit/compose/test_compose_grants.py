@@ -56,7 +56,7 @@ def planned(folder: Path, web: str, others: str = "", inventory: Inventory = INV
     folder.mkdir(parents=True, exist_ok=True)
     text = f"name: {name}\nservices: {{web: {{image: app, {web}}}, {others}}}"
     (folder / "compose.yaml").write_text(text, "utf-8")
-    return make(document.read(folder, {"TOKEN": "hunter2", "UNUSED": "a"}), inventory)
+    return make(document.read([folder], {"TOKEN": "hunter2", "UNUSED": "a"}, inventory), inventory)
 
 
 def deployed(plan: Plan, inventory: Inventory = INVENTORY) -> Inventory:
@@ -72,9 +72,9 @@ def deployed(plan: Plan, inventory: Inventory = INVENTORY) -> Inventory:
 
 
 def printed_grants(plan: Plan) -> list[dict[str, str]]:
-    """Return the grants as a user would paste them from the end of the plan."""
+    """Return the grants as a user would paste them from the plan."""
     assert not plan.is_possible
-    return list(yaml.safe_load(report.text(plan).rpartition("\n\n")[2])[GRANTS])
+    return list(yaml.safe_load(report.text(plan).split("\n\n")[2])[GRANTS])
 
 
 @pytest.mark.parametrize(
@@ -104,7 +104,7 @@ def printed_grants(plan: Plan) -> list[dict[str, str]]:
         ("ports: [80], x-freehold: {routes: [{path: /pay/, method: post}]}", "", "route", "/pay/"),
         ("ports: [80], x-freehold: {routes: [{host: Example.com}]}", "", "route", "example.com/"),
         ("ports: [80], x-freehold: {routes: [{host: pay.example.com, path: /a}]}", "", "route", "pay.example.com/a"),
-        ("env_file: {path: ../secrets.yml, required: false}", "", "path", "../secrets.yml"),
+        ("env_file: [{path: ../secrets.yml, required: false}]", "", "path", "../secrets.yml"),
     ],
 )
 def test_the_printed_line_grants_it(tmp_path: Path, web: str, others: str, kind: str, name: str) -> None:
@@ -143,7 +143,7 @@ def test_each_key_is_judged_or_concerns_only_the_service() -> None:
 def test_no_grant_gives_the_name_of_a_running_service(tmp_path: Path, name: str) -> None:
     inventory = replace(INVENTORY, grants=[{"project": "shop", "service": name}])
     plan = planned(tmp_path, f"x-freehold: {{name: {name}}}", "", inventory)
-    assert f"STOP      The name {name} is taken" in report.text(plan)
+    assert f"STOP      [web] The name {name} is taken" in report.text(plan)
 
 
 def test_the_backups_of_a_volume_are_no_bucket_of_a_project(tmp_path: Path) -> None:
@@ -219,7 +219,7 @@ def test_the_source_is_the_repository_once_it_tracks_the_file(tmp_path: Path, ur
     for words in (["init"], ["remote", "add", "origin", url], ["add", "."]):
         assert origin.of(tmp_path / "shop/compose.yaml").source == "~/shop"
         subprocess.run(["git", *words], cwd=tmp_path, check=True, capture_output=True)
-    plan = planned(tmp_path / "shop", "env_file: {path: ../all.env, required: false}", "", inventory)
+    plan = planned(tmp_path / "shop", "env_file: [{path: ../all.env, required: false}]", "", inventory)
     assert (plan.is_possible, plan.owner.source) == (True, "example.com/acme/all/shop")
 
 
@@ -228,10 +228,11 @@ def test_files_of_the_controller(tmp_path: Path) -> None:
     (folder / "state").mkdir(parents=True)
     for name in ("Dockerfile", "vault.yml", "shop/state/secrets.yml"):
         (tmp_path / name).touch()
-    (folder / ".env").symlink_to("../vault.yml")
     plan = planned(folder, "build: .., env_file: state/secrets.yml", "", replace(INVENTORY, folders=[folder / "state"]))
-    wanted = {"../vault.yml", "..", "../Dockerfile", "state/secrets.yml"}
+    wanted = {"..", "../Dockerfile", "state/secrets.yml"}
     assert {one["path"] for one in printed_grants(plan)} == wanted
+    (folder / ".env").symlink_to("../vault.yml")
+    assert printed_grants(planned(folder, "")) == [{"project": "shop", "path": "../vault.yml"}]
 
 
 def test_a_build_folder_that_contains_the_state_folder_needs_a_grant(tmp_path: Path) -> None:
@@ -281,10 +282,10 @@ def test_the_plan_shows_what_a_service_gets(tmp_path: Path) -> None:
         "environment: [TOKEN], x-freehold: {secrets: [a], pre_deploy_secrets: [b], kind: tcp, port: 81, "
         "publish: {port: 82, allow: [0.0.0.0/0]}, needs: {postgres: {name: billing}, bucket: {public: true}, mail: {}}}"
     )
-    known = replace(INVENTORY, secrets={"shop-web": ["OLD", "SET"]}, secrets_from_files={"shop-web": ["OLD"]})
+    known = replace(INVENTORY, secrets={"shop-web": {"OLD": "a", "SET": "b"}}, secrets_from_files={"shop-web": ["OLD"]})
     text = report.text(planned(tmp_path, web, "", known))
-    assert "needs     postgres billing, bucket shop-web (public), mail on the external server mail\n" in text
-    assert "vault     TOKEN\n  secrets   a of the inventory, b of the inventory, SET from `freehold secrets`\n" in text
+    assert "needs     bucket shop-web (public), mail on the external server mail, postgres billing\n" in text
+    assert "vault     TOKEN\n  secrets   a of the inventory, b of the inventory, SET from `freehold secrets`" in text
     assert "port 82 of the edge is open to 0.0.0.0/0\n" in text
     assert "variables of your shell: TOKEN.\n" in text
 

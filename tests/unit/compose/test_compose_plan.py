@@ -22,11 +22,11 @@ WAITS = "depends_on: {job: {condition: service_completed_successfully}}"
 def planned(folder: Path, web: str, others: str = "", inventory: Inventory = HOSTS) -> Plan:
     """Return the plan for a service with these keys, next to other services."""
     (folder / "compose.yaml").write_text(f"name: shop\nservices: {{web: {{image: app, {web}}}, {others}}}", "utf-8")
-    return make(document.read(folder, {"TOKEN": "hunter2"}), inventory)
+    return make(document.read([folder], {"TOKEN": "hunter2"}, inventory), inventory)
 
 
 def test_the_sample_application() -> None:
-    plan = make(document.read(ROOT / "tests/system/platform/guestbook", {"SIGNING_KEY": "k"}), HOSTS)
+    plan = make(document.read([ROOT / "tests/system/platform/guestbook"], {"SIGNING_KEY": "k"}, HOSTS), HOSTS)
     web, worker = (one.entry for one in plan.applications)
     assert plan.is_possible
     assert (web["port"], web["health"], web["pre_deploy"]) == (80, "/guestbook/version", ["migrate"])
@@ -45,18 +45,19 @@ def test_the_sample_application() -> None:
         ("ports: [{target: 81, published: 80}]", {"port": 81}),
         ("ports: [22:22, 80], x-freehold: {port: 80}", {"port": 80, "routes": [entries.ROUTE]}),
         ("healthcheck: {test: 'curl localhost:81/up || exit 1'}", {"health": "/up", "port": 81, "routes": []}),
+        ("healthcheck: {test: 'curl --noproxy localhost localhost:81/up'}", {"health": "/up", "port": 81}),
         ("deploy: {replicas: 3, resources: {limits: {memory: 1.5G}}}", {"replicas": 2, "memory_mb": 1536}),
         ("mem_limit: 67108864, cpus: .5, scale: 0", {"memory_mb": 64, "cpus": 0.5, "replicas": 0}),
         ("x-freehold: {waf: block, limits: [{max: 5}]}", {"waf": "block", "limits": [{"max": 5}]}),
         ("stop_grace_period: 1m30s", {"drain_seconds": 90}),
         ("command: sh -c 'a $$B', entrypoint: []", {"command": ["sh", "-c", "a $B"], "entrypoint": ["env"]}),
-        ("volumes: ['v:/a/'], tmpfs: /run, x-freehold: {writable: [/a]}", {"writable": ["/a", "/run"]}),
+        ("volumes: ['vv:/a/'], tmpfs: /run, x-freehold: {writable: [/a]}", {"writable": ["/a", "/run"]}),
         (
-            "volumes: ['My_Data:/a/', 'b:/b:z,ro'], scale: 2",
-            {"volumes": ["shop-my-data:/a", "shop-b:/b:ro"], "replicas": 2},
+            "volumes: ['My_Data:/a/', 'bb:/b:z,ro'], scale: 2",
+            {"volumes": ["shop-my-data:/a", "shop-bb:/b:ro"], "replicas": 2},
         ),
         ("volumes: [{type: volume, source: a, target: /a, read_only: true}]", {"volumes": ["shop-a:/a:ro"]}),
-        ("environment: [A=1, B=2, C], x-freehold: {settings: {B: 007}}", {"settings": {"A": "1", "B": "007"}}),
+        ("environment: [A=1, B=2, C], x-freehold: {settings: {B: '007'}}", {"settings": {"A": "1", "B": "007"}}),
     ],
 )
 def test_keys_are_mapped(tmp_path: Path, web: str, wanted: dict[str, object]) -> None:
@@ -84,24 +85,24 @@ def test_variables_lead_to_the_stores(tmp_path: Path, given: str, wanted: str) -
     plan = planned(tmp_path, f"environment: {given.split()}", STORES)
     found = " ".join(f"{name}={value}" for name, value in plan.applications[0].entry["settings"].items())
     assert plan.is_possible, report.text(plan)
-    assert re.sub(r"\{needs\.\w+\.(\w+)\}", r"<\1>", found) == wanted
+    assert re.sub(r"\{needs\.\w+\.(\w+)\}", r"<\1>", found) == " ".join(sorted(wanted.split()))
 
 
 @pytest.mark.parametrize(
     ("web", "others", "reason"),
     [
         ("volumes: [/data]", "", "would be lost"),
-        ("volumes: ['a:/a'], x-freehold: {hosts: app}", "", "the group app has 2"),
+        ("volumes: ['aa:/a'], x-freehold: {hosts: app}", "", "the group app has 2"),
         ("volumes: ['a_b:/a', 'a-b:/b']", "", "same name"),
         (f"volumes: ['{'a' * 36}:/a']", "", "no valid name"),
-        ("volumes: [{source: a, target: /a, volume: {subpath: b}}]", "", "a folder of its own"),
-        (WAITS, "job: {image: app, command: a, volumes: ['a:/a']}", "Mount shop-a:/a there too"),
+        ("volumes: [{type: volume, source: a, target: /a, volume: {subpath: b}}]", "", "a folder of its own"),
+        (WAITS, "job: {image: app, command: a, volumes: ['aa:/a']}", "Mount shop-aa:/a there too"),
         ("volumes: [{type: bind, source: ./a, target: /a}]", "", "do not have ./a"),
         ("ports: [22:22]", "", "only HTTP"),
         ("ports: ['127.0.0.1:80:80']", "", "a route is public"),
         ("ports: [80]", "api: {image: api, ports: [81]}", "has the route"),
         ("environment: ['A=http://api/v1']", "api: {image: app}", "cannot call"),
-        ("environment: [A_HOST=b]", "api: {image: api, container_name: b, profiles: [x]}", "cannot call"),
+        ("environment: [A_HOST=bb]", "api: {image: api, container_name: bb, profiles: [x]}", "cannot call"),
         ("depends_on: [api]", "api: {image: api}", "may call api"),
         ("depends_on: [api]", "", "no service api"),
         ("depends_on: [a, b]", "a: {image: redis}, b: {image: valkey}", "one store of each kind"),
@@ -116,7 +117,13 @@ def test_variables_lead_to_the_stores(tmp_path: Path, given: str, wanted: str) -
         (WAITS, "job: {image: other, command: a}", "To become"),
         (f"{WAITS}, environment: [A=1]", "job: {image: app, command: a, environment: [A=2]}", "A differs"),
         ("privileged: true", "", "no access"),
-        ("enviroment: [A=1]", "", "does not know"),
+        ("cpuset: '0'", "", "does not support"),
+        ("volumes: ['a:/a']", "", "Windows drive"),
+        ("command: [run, $TOKEN]", "", "has a secret"),
+        ("entrypoint: run '-p'$TOKEN && b", "", "has a secret"),
+        ("x-freehold: {pre_deploy: run $TOKEN}", "", "has a secret"),
+        ("environment: [a.b=$TOKEN]", "", "rename a.b"),
+        pytest.param(f"environment: [KEY={'a' * 40_000}]", "", "at most 32768 bytes", id="long secret"),
         ("x-freehold: {archive: a}", "", "not archive"),
         ("build: .", "", "Dockerfile does not exist"),
         ("env_file: a.env", "", "a.env does not exist"),
@@ -140,29 +147,45 @@ def test_secrets_are_in_neither_the_plan_nor_the_entry(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("declared", "said"),
     [
-        ("", "volumes   shop-a:/a"),
+        ("", "volumes   shop-aa:/a"),
         ("{name: Old_Name, driver: local}", "volumes   old-name:/a"),
-        ("{external: true}", "STOP      volumes: the platform creates a as"),
-        ("{driver_opts: {type: nfs}}", "STOP      volumes: the platform creates a as"),
+        ("{external: true}", "STOP      [web] volumes: the platform creates aa as"),
+        ("{driver_opts: {type: nfs}}", "STOP      [web] volumes: the platform creates aa as"),
     ],
 )
 def test_the_declaration_of_a_volume_counts(tmp_path: Path, declared: str, said: str) -> None:
-    text = f"name: shop\nservices: {{web: {{image: app, volumes: ['a:/a']}}}}\nvolumes:\n  a: {declared}"
+    text = f"name: shop\nservices: {{web: {{image: app, volumes: ['aa:/a']}}}}\nvolumes:\n  aa: {declared}"
     (tmp_path / "compose.yaml").write_text(text, "utf-8")
-    assert said in report.text(make(document.read(tmp_path, {}), HOSTS))
+    assert said in report.text(make(document.read([tmp_path], {}, HOSTS), HOSTS))
 
 
 def test_the_plan_says_what_a_volume_means(tmp_path: Path) -> None:
     before = Inventory(HOSTS.groups, projects={"shop": [{"name": "shop-web", "volumes": ["shop-old:/a"]}]})
-    text = report.text(planned(tmp_path, "volumes: ['a:/a']", inventory=before))
+    text = report.text(planned(tmp_path, "volumes: ['aa:/a']", inventory=before))
     assert "is down during a deploy" in text
     assert "No service mounts the volume shop-old" in text
-    assert "Add `volumes: {hosts:" in report.text(planned(tmp_path, "volumes: ['a:/a']", "", Inventory({"app": 2})))
+    assert "Add `volumes: {hosts:" in report.text(planned(tmp_path, "volumes: ['aa:/a']", "", Inventory({"app": 2})))
 
 
 def test_the_plan_shows_the_egress_that_a_service_gets(tmp_path: Path) -> None:
     assert "port 443" in report.text(planned(tmp_path, ""))
     assert "port 443" not in report.text(planned(tmp_path, "x-freehold: {egress: []}"))
+
+
+def test_the_plan_leads_with_what_the_user_must_decide(tmp_path: Path) -> None:
+    others = "job: {image: app, user: a, scale: 2}, cache: {image: redis}"
+    lines = report.text(planned(tmp_path, "privileged: true, user: a, scale: 2", others)).splitlines()
+    assert lines[0] == "Plan for shop, from compose.yaml"
+    assert [line.split()[0] for line in lines[1 : lines.index("")]] == ["STOP", "question", "note", "note"]
+    assert "[job, web] user: not used" in lines[3]
+
+
+def test_an_ordinary_file_gets_no_note(tmp_path: Path) -> None:
+    web = "restart: always, container_name: web, scale: 2, environment: ['DATABASE_URL=postgres://db/a']"
+    first = planned(tmp_path, web, "db: {image: postgres}")
+    known = [one.entry for one in first.applications]
+    inventory = Inventory(HOSTS.groups, known, {"shop": known}, {"shop": first.owner})
+    assert not re.search("note|question|STOP", report.text(planned(tmp_path, web, "db: {image: postgres}", inventory)))
 
 
 def test_a_store_that_only_the_code_names(tmp_path: Path) -> None:
@@ -207,14 +230,14 @@ def test_files_with_secrets_that_a_build_can_copy(tmp_path: Path, ignored: str, 
 
 def test_another_image_does_not_inherit_a_login(tmp_path: Path) -> None:
     plan = planned(tmp_path, "depends_on: [api]", "api: {image: api, depends_on: [db]}, db: {image: postgres}")
-    assert "needs" not in plan.applications[0].entry
+    assert {one.key: "needs" in one.entry for one in plan.applications} == {"api": True, "web": False}
 
 
 def test_a_common_folder_does_not_name_the_project(tmp_path: Path) -> None:
     folder = tmp_path / "My Shop/docker"
     folder.mkdir(parents=True)
     (folder / "compose.yml").write_text("services: {}", "utf-8")
-    assert make(document.read(folder, {}), HOSTS).project == "my-shop"
+    assert make(document.read([folder], {}, HOSTS), HOSTS).project == "my-shop"
 
 
 def test_the_next_deploy_knows_the_last_one(tmp_path: Path) -> None:

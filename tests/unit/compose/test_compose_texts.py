@@ -6,6 +6,7 @@ tests/static/inventory/test_texts.py follows each key of an entry from there to 
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -17,14 +18,13 @@ from ansible.parsing.dataloader import DataLoader
 from freehold.compose import document, entries, keys, record, report
 from freehold.compose.inventory import Inventory
 from freehold.compose.plan import make
-from freehold.compose.variables import Variables
 from freehold.errors import UserError
 from freehold.model.services import text_problems
 from tests.support.texts import ENDS, ENTRIES, MARK, WHOLE, key_of, places, spoiled
 
 HOSTS = Inventory({"app": 1, "volumes": 1}, grants=[{"project": "shop", "secret": "key"}])
+# In the long form that Compose prints.
 PLAIN = yaml.safe_load("""
-name: shop
 volumes: {data: {name: shop-data}}
 services:
   db: {image: postgres, x-freehold: {connections: "5"}}
@@ -33,14 +33,14 @@ services:
     build: {context: ., dockerfile: Dockerfile, args: {A: a}, target: a, network: host, pull: "no", no_cache: "no"}
     platform: linux/amd64
     pull_policy: always
-    ports: ["80:80"]
+    ports: [{target: "80", published: "80", protocol: tcp, host_ip: 0.0.0.0}]
     expose: ["80"]
     environment: {LEVEL: info, API_KEY: a}
-    env_file: [a.env]
+    env_file: [{path: a.env}]
     healthcheck: {test: [CMD, curl, "http://localhost/up"]}
-    depends_on: [db]
+    depends_on: {db: {condition: service_started}}
     links: ["db:database"]
-    volumes: ["data:/data"]
+    volumes: [{type: volume, source: data, target: /data}]
     tmpfs: [/run]
     command: [serve]
     entrypoint: [env, nice]
@@ -63,7 +63,7 @@ def _extended(entry: dict[str, Any]) -> dict[str, Any]:
         kind: need | {"name": "shop-web"} for kind, need in given.get("needs", {}).items() if "name" in need
     }
     texts = yaml.load(yaml.safe_dump(given), yaml.BaseLoader)  # noqa: S506  (this loader builds only texts)
-    return {"name": "shop", "services": {"web": {"image": "app", "x-freehold": texts}}}
+    return {"services": {"web": {"image": "app", "x-freehold": texts}}}
 
 
 FILES = {"plain": PLAIN, **{one["name"]: _extended(one) for one in ENTRIES if one["name"] in ("web", "tcp")}}
@@ -79,11 +79,12 @@ def test_every_key_is_tried() -> None:
 def test_each_text_is_refused_or_stays_text(tmp_path: Path, name: str) -> None:
     (tmp_path / "Dockerfile").touch()
     (tmp_path / "a.env").touch()
+    (tmp_path / "compose.yaml").write_text("name: shop", "utf-8")
+    empty = document.read([tmp_path], {"COMPOSE_PROFILES": "a"}, HOSTS)
 
     def planned(content: dict[str, Any]) -> tuple[str, list[dict[str, Any]]]:
-        read = document.Document(tmp_path / "compose.yaml", content, Variables({"COMPOSE_PROFILES": "a"}))
         try:
-            plan = make(read, HOSTS)
+            plan = make(replace(empty, content=content), HOSTS)
         except UserError as error:
             return f"  STOP {error}", []
         return report.text(plan), [one.entry for one in plan.applications] if plan.is_possible else []
@@ -100,7 +101,6 @@ def test_each_text_is_refused_or_stays_text(tmp_path: Path, name: str) -> None:
                 # What Compose calls by another name than the entry does.
                 other = {"healthcheck": "health", "settings": "environment", "links": "depends_on"}
                 words = [word for key in place if key not in ("services", "web") for word in (key, other.get(str(key)))]
-                words += ["project"] * (place == ("name",))  # under another name, its volume needs a grant
                 stops = " ".join(re.findall(r"(?s)STOP(.*?)(?:\n  \w|\Z)", printed + "\n")).lower()
                 assert found or any(str(word) in stops for word in words if isinstance(word, str)), (place, printed)
                 changed = {key: value for entry in found for key, value in entry.items() if value != usual.get(key)}

@@ -1,0 +1,34 @@
+"""Check the inventory as it would be after a deploy, before any image is built."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from freehold.compose import record
+from freehold.compose.plan import Plan
+from freehold.controller import playbooks
+from freehold.service_data import secret_versions
+
+# No rule depends on the content of an image.
+DIGEST = f"sha256:{'0' * 64}"
+
+
+def variables(plan: Plan) -> dict[str, object]:
+    """Return what the check must override. A secret that became a setting is still in the vault, as a duplicate."""
+    return {secret_versions.VARIABLE: {}} if plan.has_dropped_secrets else {}
+
+
+def problems(inventory: str, plan: Plan) -> list[str]:
+    """Return the reasons why `freehold validate` would refuse the entries of a plan. It changes no file."""
+    file = record.file_of(inventory)
+    entries = [one.entry | {"image": f"{plan.project}@{DIGEST}"} for one in plan.applications]
+    with TemporaryDirectory() as folder:
+        copy = Path(folder, file.name)
+        if file.exists():
+            copy.write_bytes(file.read_bytes())
+        with record.changed(copy, plan.project, entries, {}):
+            more = playbooks.extra_variables(variables(plan))
+            answers = playbooks.answers(inventory, "all", "validate", "-e", f"@{copy}", *more)
+    messages = (str(one.get("msg")) for one in answers.values() if one.get("failed"))
+    return list(dict.fromkeys(line.removeprefix("services: ") for one in messages for line in one.splitlines()))
