@@ -210,7 +210,7 @@ def test_a_file_outside_the_project_is_not_read_without_a_grant(tmp_path: Path, 
     files = {"part/a.yaml": "services: {}", **files}
     lines = printed_grants(planned(folder, files))
     assert lines == [{"project": "shop", "path": "../outside"}]
-    with pytest.raises(UserError, match="(outside|link) must be a text in UTF-8"):
+    with pytest.raises(UserError, match=r"(outside|link) must be a text in UTF-8"):
         planned(folder, files, inventory=replace(HOSTS, grants=lines))
 
 
