@@ -64,6 +64,8 @@ def _named(service: Service, mount: Mount) -> str:
         service.problems.append(
             f"volumes: {name} is no valid name. Give {mount.source} a `name` of at most 40 characters, a letter first."
         )
+    if re.search(r"\s", mount.target):
+        service.problems.append(f"volumes: the folder `{mount.target}` has a space. Mount the volume at another one.")
     return f"{name}:{mount.target}{':ro' * mount.is_read_only}"
 
 

@@ -92,6 +92,7 @@ def test_variables_lead_to_the_stores(tmp_path: Path, given: str, wanted: str) -
     ("web", "others", "reason"),
     [
         ("volumes: [/data]", "", "would be lost"),
+        ("volumes: ['files:/my files']", "", "has a space"),
         ("volumes: ['aa:/a'], x-freehold: {hosts: app}", "", "the group app has 2"),
         ("volumes: ['a_b:/a', 'a-b:/b']", "", "same name"),
         (f"volumes: ['{'a' * 36}:/a']", "", "no valid name"),
