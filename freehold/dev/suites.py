@@ -23,7 +23,9 @@ SUITES = {
     "components": Suite("The order service and each role alone", ("app", "roles", "vm")),
     # `watching` compares a second run with the lab's first.
     "platform": Suite("Monitoring, logins and deploys that fail", ("watching", "services")),
-    "deploys": Suite("Ways to run a service", ("tutorial", "compose", "daily", "tasks", "access", "receipts")),
+    "deploys": Suite(
+        "Ways to run a service", ("tutorial", "compose", "applications", "daily", "tasks", "access", "receipts")
+    ),
     "service-data": Suite("What services store", ("needs", "valkey", "volumes")),
     "keys": Suite("Encryption for services", ("encryption", "encryption-rotation")),
     "traffic": Suite("The edge with everything on", ("edge", "edge-network")),
