@@ -9,7 +9,9 @@ from typing import Annotated, Self
 from msgspec.structs import replace
 
 from freehold.model import forms, tasks
+from freehold.model.container import Container
 from freehold.model.credentials import placeholder_problems
+from freehold.model.files import file_problems
 from freehold.model.forms import Form, visible
 from freehold.model.limits import Limit, read_limits
 from freehold.model.need import Need
@@ -20,9 +22,9 @@ from freehold.model.routes import Route
 from freehold.model.scaling import Scaling
 from freehold.model.schedules import MAX_SCHEDULES, Schedule
 from freehold.model.schema import json_schema
-from freehold.model.section import Place, Problem, Reader, Section, plain
+from freehold.model.section import Place, Problem, Reader, plain
 from freehold.model.tasks import Task
-from freehold.model.volumes import GROUP, VOLUMES, WRITABLE, taken_twice
+from freehold.model.volumes import GROUP, VOLUMES, WRITABLE, mounts, taken_twice
 from freehold.model.waf import Waf, read_waf
 
 MIN_HANG_SECONDS = 20
@@ -61,7 +63,7 @@ Aliases = Annotated[
 ]
 
 
-class Service(Section, frozen=True):
+class Service(Container, frozen=True):
     """A container image that the platform runs on every host of a group."""
 
     example = "{name: shop, image: registry.example.com/shop:1}"
@@ -200,6 +202,7 @@ class Service(Section, frozen=True):
 
     def check(self, place: Place) -> Iterator[Problem]:
         """Yield each mistake that involves several keys, under the key to change."""
+        yield from super().check(place)
         for key, check in _CHECKS.items():
             yield from (Problem(key, message) for message in check(self, place.at(key)))
 
@@ -260,6 +263,11 @@ def _volume_problems(service: Service, place: Place) -> Iterator[str]:
         yield f"{place} has {folder}, which is already a volume, `writable` or /tmp: remove one"
 
 
+def _file_problems(service: Service, place: Place) -> Iterator[str]:
+    mounted = [*(one.folder for one in mounts(service.volumes)), *(one.rstrip("/") for one in service.writable)]
+    yield from file_problems(service.files, mounted, place)
+
+
 def _route_option_problems(service: Service, place: Place) -> Iterator[str]:
     if place.key == "limits" and service.limits and not service.routes:
         yield f"{place} have no effect without `routes`: remove them"
@@ -286,6 +294,7 @@ _CHECKS = {
     "task": _task_problems,
     "schedules": _schedule_problems,
     "volumes": _volume_problems,
+    "files": _file_problems,
     **dict.fromkeys(("limits", "waf"), _route_option_problems),
     "publish": _publish_problems,
 }

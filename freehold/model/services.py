@@ -113,6 +113,7 @@ def for_roles(service: Service) -> dict[str, Any]:
         ],
         "scaling": plain(service.scaling, only_given=True) if service.scaling else {},
         "schedules": [plain(one, only_given=True) for one in service.schedules],
+        "files": [plain(one, only_given=True) for one in service.files],
         "task": plain(task) | {"waits": list(map(list, task.waits))} if task else {},
     }
     for key in (*OF_EDGE, *{"hang_seconds"}.difference(service.given)):

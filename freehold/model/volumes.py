@@ -13,7 +13,7 @@ GROUP = "volumes"
 # Every container can write here.
 TEMPORARY = "/tmp"  # noqa: S108  (in the container)
 _NAME = "[a-z]([a-z0-9-]{0,38}[a-z0-9])?"
-_FOLDER = r"(?!/(proc|sys|dev|run/secrets)(/|:|$))(/(?!\.+(/|:|$))[A-Za-z0-9_.+@-]+)+/?"
+_FOLDER = r"(?!/(proc|sys|dev|run/secrets)(/|:|$))(/(?!\.+(/|:|\s*$))[A-Za-z0-9_.+@-]+( +[A-Za-z0-9_.+@-]+)*)+/?"
 _MOUNT = rf"\s*(?P<name>{_NAME}):(?P<folder>{_FOLDER})(:(?P<mode>ro|rw))?\s*"
 _OUTSIDE = "outside of /proc, /sys, /dev and /run/secrets"
 

@@ -23,6 +23,21 @@
   entrypoint: [env, nice]
   pre_deploy: [migrate]
   writable: [/cache]
+  confinement: standard
+  user: "1000:1000"
+  working_dir: /srv
+  init: true
+  stop_signal: SIGQUIT
+  extra_hosts: {erp: 192.0.2.7}
+  files:
+    - {path: /etc/app/app.conf, content: text, mode: "0600", folder: /etc/app}
+    - {path: /etc/logo.png, base64: AAEC}
+    - {path: /run/secrets/key, secret: KEY}
+  read_only: true
+  cap_drop: [ALL]
+  cap_add: [CHOWN]
+  shm_mb: 8
+  disk_mb: 64
   aliases: {postgres: [db]}
   needs:
     postgres: {name: web, owner: true, connections: 1, extensions: [citext]}
