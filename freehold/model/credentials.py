@@ -63,15 +63,23 @@ def _variables(service: Consumer, platform: Platform, *, one_off: bool) -> dict[
 
 
 def credentials(
-    service: Consumer, settings: Mapping[str, str], secrets: Mapping[str, Container[str]], platform: Platform
+    service: Consumer,
+    settings: Mapping[str, str],
+    secrets: Mapping[str, Container[str]],
+    platform: Platform,
+    stored: Container[str] = (),
 ) -> dict[str, Any]:
     """Return what the containers of a service get. `secrets` has the names of its secrets by the key that lists them.
 
+    `stored` has the names of its secrets in `service_secrets`.
     `replica` and `one_off` each have `variables` and `files`. `names` lead to the gateway. `authorities` has more
     certificates for the `bundle`. `clashes` has messages.
     """
     taken = {"settings": [name for name, value in settings.items() if not PLACEHOLDER.search(value)], **secrets}
     outside = [server for server, _ in servers(service.needs, platform.external).values()]
+    # A program that needs no login keeps the address that it has under Compose.
+    trusted = [name for need in service.needs.values() if need.is_trusted for name in need.files]
+    replaced = {name for name in trusted if any(name in names for names in (stored, *taken.values()))}
     given: dict[str, Any] = {
         "names": [
             f"{name}.{platform.domain}" for name, kind in KINDS.items() if kind.has_host_name and name in service.needs
@@ -83,7 +91,7 @@ def credentials(
             for kind, variables in _variables(service, platform, one_off=False).items()
             for name in variables
             for key, names in taken.items()
-            if name in names
+            if name in names and name not in replaced
         ],
     }
     for container in ("replica", "one_off"):
@@ -91,6 +99,7 @@ def credentials(
         for of_need in _variables(service, platform, one_off=container == "one_off").values():
             variables |= of_need
         variables |= _filled(settings, service.gateway, variables)
+        variables = {name: value for name, value in variables.items() if name not in replaced}
         files = [name for kind in KINDS.values() for name in kind.files if name in variables]
         given[container] = {"variables": variables, "files": files}
     return given

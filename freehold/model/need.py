@@ -76,6 +76,11 @@ class Need(Section, frozen=True):
         """`usual_port`, if an alias can lead to this need."""
         return None if self.external else self.usual_port
 
+    @property
+    def is_trusted(self) -> bool:
+        """Whether the host proxy logs in for the service's containers, at `usual_port` of their gateway."""
+        return bool(getattr(self, "trusted", False) and self.alias_port)
+
     def egress(self) -> str:
         """Return the key of `topology_endpoints` that it opens. An external server adds its own firewall rule."""
         return "names"
@@ -164,6 +169,11 @@ class Shared(msgspec.Struct, Generic[N], frozen=True):
     def giving(self, key: str) -> dict[str, N]:
         """Return the needs that give an option."""
         return {name: one for name, one in self.needs.items() if key in one.given}
+
+    @property
+    def trusting(self) -> list[str]:
+        """The services that reach it without a login."""
+        return [name for name, one in self.needs.items() if one.is_trusted]
 
     def values(self, key: str) -> list[Any]:
         """Return the different values that services give to an option."""

@@ -9,6 +9,7 @@ from freehold.model import credentials, passwords, resources
 from freehold.model.need import Platform
 from freehold.model.needs import bucket, login, valkey
 from freehold.model.services import OF_RESOURCES, as_consumer, read_service, read_services
+from freehold.service_data.secret_versions import current
 
 Entry = Mapping[str, Any]
 
@@ -25,14 +26,20 @@ def external_needs(entries: Iterable[object], external: object) -> dict[str, lis
     return resources.external_ways(list(map(as_consumer, read_services(entries)[0])), external)
 
 
-def needs_given(entries: Iterable[Entry], inventory: Mapping[str, Any]) -> dict[str, dict[str, Any]]:
-    """Return what the containers of each service with needs get. `inventory` has the fields of `Platform`."""
+def needs_given(
+    entries: Iterable[Entry], inventory: Mapping[str, Any], stored: Mapping[str, Any] | None = None
+) -> dict[str, dict[str, Any]]:
+    """Return what the containers of each service with needs get.
+
+    `inventory` has the fields of `Platform`, and `stored` is the variable `service_secrets`.
+    """
     return {
         service.name: credentials.credentials(
             as_consumer(service, entry["gateway"]),
             service.settings,
             {"secrets": service.secrets, "pre_deploy_secrets": service.pre_deploy_secrets},
             Platform(**inventory),
+            current(stored or {}, service.name),
         )
         for entry in entries
         if entry["needs"] and (service := read_service(entry, []))

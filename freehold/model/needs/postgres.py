@@ -8,17 +8,23 @@ from urllib.parse import quote
 
 import msgspec
 
-from freehold.model import forms
+from freehold.model import forms, init_scripts
 from freehold.model.external import Host, Line, Port, Server, login
+from freehold.model.init_scripts import InitScript
 from freehold.model.need import AUTHORITY, BUNDLE, IN_COMMANDS, OWN, USE, Consumer, Entry, OwnNeed, Platform, Shared
 from freehold.model.passwords import needs_login
+from freehold.model.section import Place, plain
 
 OWNER = "_owner"
 CONNECTIONS = 10
+# A pool of 20 each for a web service, a worker, and the replica that a deploy starts next to them.
+TRUSTED_CONNECTIONS = 60
 # For migrations and imports.
 OWNER_CONNECTIONS = 3
 # Extensions that PostgreSQL's own package lacks, with the end of their package's name.
-PACKAGES = {"vector": "pgvector"}
+PACKAGES = {"vector": "pgvector"} | dict.fromkeys(
+    ("postgis", "postgis_raster", "postgis_sfcgal", "postgis_tiger_geocoder", "postgis_topology"), "postgis-3"
+)
 _EXTENSIONS = forms.list_of(forms.text("[a-z][a-z0-9_-]{0,62}", ""), "a list of names such as [pg_trgm, vector]")
 
 
@@ -74,19 +80,35 @@ class Postgres(OwnNeed, frozen=True):
     owner: bool = False
     """The replicas log in as the owner too. Use it if your program creates its tables when it starts, or needs `LISTEN`
     or session locks. Each open session then takes one of the `connections`, and too many keep `pre_deploy` waiting."""
+    trusted: bool = False
+    """The containers [need no TLS and no password](#without-a-login) at port 5432 of their `aliases`. They work as the
+    owner."""
     connections: Annotated[int, forms.number(1, 9999, "a number from 1 to 9999")] = CONNECTIONS
-    """Connections to PostgreSQL for all replicas together. Further clients wait for up to 30 s."""
+    """Connections to PostgreSQL for all replicas together. Further clients wait for up to 30 s. With `trusted`, the
+    default is 60, and further clients are refused."""
     extensions: Annotated[tuple[str, ...], _EXTENSIONS] = ()
-    """Such as `[pg_trgm, vector]`: those that come with PostgreSQL, and `vector` (pgvector)."""
+    """Such as `[pg_trgm, vector]`: those that come with PostgreSQL, `vector` (pgvector) and `postgis`."""
+    init: tuple[InitScript, ...] = ()
+    """[Scripts that run once](#init-scripts) in a new database, each with `name` and `content`."""
     source: Entry | None = msgspec.field(name="from", default=None)
     """Name of an entry of `external`. The service then uses that database."""
 
+    @property
+    def is_owner(self) -> bool:
+        """Whether the replicas work as the owner."""
+        return self.owner or self.is_trusted
+
+    def check(self, place: Place) -> Iterator[str]:
+        yield from super().check(place)
+        yield from init_scripts.problems(self.init, place.at("init"))
+
     def rights(self) -> Iterator[tuple[str, str, str]]:
         for kind, name, _ in super().rights():
-            yield from ((kind, name, may) for may in ([OWN] if self.owner else [USE, OWN + IN_COMMANDS]))
+            yield from ((kind, name, may) for may in ([OWN] if self.is_owner else [USE, OWN + IN_COMMANDS]))
 
     def variables(self, service: Consumer, platform: Platform, *, one_off: bool) -> dict[str, str]:
-        user = needs_login(platform.secret, "postgres", self.name + OWNER * (one_off or self.owner), platform.rotation)
+        name = self.name + OWNER * (one_off or self.is_owner)
+        user = needs_login(platform.secret, "postgres", name, platform.rotation)
         return {
             variable: f"postgresql://{user}@postgres.{platform.domain}:{platform.ports[port]}/{self.name}"
             f"?sslmode=verify-full&sslrootcert={AUTHORITY}"
@@ -104,6 +126,12 @@ class Postgres(OwnNeed, frozen=True):
         return [name, name + OWNER]
 
     @classmethod
+    def problems(cls, shared: Shared[Self]) -> Iterator[str]:
+        if len(set(filter(None, shared.values("init")))) > 1:
+            yield f"`needs.postgres.init` of {' and '.join(shared.giving('init'))} differs: give it once"
+        yield from super().problems(shared)
+
+    @classmethod
     def resources(cls, used: Sequence[Shared[Self]], url: str) -> dict[str, Any]:
         databases = list(map(cls._database, used))
         return {
@@ -114,8 +142,12 @@ class Postgres(OwnNeed, frozen=True):
 
     @classmethod
     def _database(cls, shared: Shared[Self]) -> dict[str, Any]:
-        connections = max(shared.values("connections"), default=CONNECTIONS)
-        as_owner = [one.owner for one in shared.needs.values()]
+        connections = max(shared.values("connections"), default=TRUSTED_CONNECTIONS if shared.trusting else CONNECTIONS)
+        as_owner = [one.is_owner for one in shared.needs.values()]
+        options = {
+            "trusted": shared.trusting,
+            "init": list(map(plain, max(shared.values("init"), key=len, default=()))),
+        }
         return {
             "name": shared.name,
             "owner": shared.name + OWNER,
@@ -123,4 +155,4 @@ class Postgres(OwnNeed, frozen=True):
             "extensions": ["vector" if name == "pgvector" else name for name in shared.items("extensions")],
             "connections": 1 if all(as_owner) else connections,
             "owner_connections": OWNER_CONNECTIONS + connections * any(as_owner),
-        }
+        } | {key: value for key, value in options.items() if value}

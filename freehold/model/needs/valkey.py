@@ -10,6 +10,8 @@ from freehold.model.need import USE, Consumer, OwnNeed, Platform, Shared
 from freehold.model.passwords import needs_password
 
 MEMORY_MB = 64
+# Five of this size fit on hosts with 4 GB.
+TRUSTED_MEMORY_MB = 128
 
 
 class Valkey(OwnNeed, frozen=True):
@@ -27,9 +29,12 @@ class Valkey(OwnNeed, frozen=True):
     removed_by = ("valkey", "valkey")
 
     memory_mb: Annotated[int, forms.number(16, 9_999_999, "a number, 16 or more")] = MEMORY_MB
-    """Memory in MiB for the data, on each data host. The alert `ValkeyMemoryFull` fires at 80 %."""
+    """Memory in MiB for the data, on each data host. The alert `ValkeyMemoryFull` fires at 80 %. With `trusted`, the
+    default is 128."""
     evict: bool = False
     """When it is full, delete the least used keys instead of refusing writes. Use it for a cache, never for jobs."""
+    trusted: bool = False
+    """The containers [need no password](#without-a-login) at port 6379 of their `aliases`."""
     cluster: bool = False
     """The service gets a user in the shared clusters instead."""
 
@@ -88,9 +93,10 @@ class Valkey(OwnNeed, frozen=True):
                     "services": list(one.services),
                     # It determines the ports.
                     "number": one.services.get(one.name, next(iter(one.services.values()))).number,
-                    "memory_mb": max(one.values("memory_mb"), default=MEMORY_MB),
+                    "memory_mb": max(one.values("memory_mb"), default=TRUSTED_MEMORY_MB if one.trusting else MEMORY_MB),
                     "evict": any(one.values("evict")),
                 }
+                | ({"trusted": one.trusting} if one.trusting else {})
                 for one in used
                 if not any(one.values("cluster"))
             ],

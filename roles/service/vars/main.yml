@@ -61,7 +61,7 @@ __service_tree: >-
      lookup('ansible.builtin.file', __service_authority, rstrip=false) if __service_authority is file else '',
      step=topology_rotation.step | default(''), needs=__service_given, stored=service_secrets) }}
 # What the containers get for their needs, by the name of the service.
-__service_given: "{{ __service_here | freehold.platform.needs_given(__service_needs_from) }}"
+__service_given: "{{ __service_here | freehold.platform.needs_given(__service_needs_from, service_secrets) }}"
 __service_needs_from:
   secret: "{{ needs_secret }}"
   rotation: "{{ topology_rotation }}"

@@ -40,8 +40,9 @@
   disk_mb: 64
   aliases: {postgres: [db]}
   needs:
-    postgres: {name: web, owner: true, connections: 1, extensions: [citext]}
-    valkey: {name: web, memory_mb: 16, evict: true}
+    postgres: {name: web, owner: true, trusted: true, connections: 1, extensions: [citext],
+               init: [{name: a.sql, content: SELECT 1}]}
+    valkey: {name: web, memory_mb: 16, evict: true, trusted: true}
     rabbitmq: {name: web, queues: [jobs]}
     bucket: {name: web, public: true, quota_mb: 1}
     login: {name: web, callbacks: [/back]}
