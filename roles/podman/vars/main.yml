@@ -1,6 +1,7 @@
 ---
 # The runners of tasks need the Python packages. Here they become a part of the golden image.
-__podman_packages: [podman, crun, netavark, uidmap, catatonit, nftables,
+# tzdata-legacy has old names of time zones, such as US/Eastern, for the timers of schedules.
+__podman_packages: [podman, crun, netavark, uidmap, catatonit, nftables, tzdata-legacy,
                     python3-pika, python3-prometheus-client, python3-waitress]
 
 __podman_registry: "registry.{{ topology_domain }}:{{ topology_ports.registry }}"
