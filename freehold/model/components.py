@@ -282,6 +282,7 @@ def endpoints(port: Ports) -> dict[str, Row]:
         "internet": {"internet": True, "ports": [443]},
         "names": {"resolvers": True, "ports": [53]},
         "postgres": gateway("postgres_read_write", "postgres_read_only"),
+        "public": {"public": True, "ports": []},
         "rabbitmq": {"tiers": ["data", "broker"], "ports": [port["amqps"]]},
         "rabbitmq_proxy": gateway("amqps_out"),
         "storage": gateway("storage_out"),

@@ -34,6 +34,10 @@ class Form(msgspec.Struct, frozen=True, eq=False):
         """Return a form that also accepts an empty value or false, and reads it as `empty`."""
         return self.but(read=lambda value: self.read(value) if value else empty)
 
+    def at_least_zero(self) -> Form:
+        """Return a form that reads a negative number as 0. For a limit, both mean none."""
+        return self.but(read=lambda value: max(self.read(value), 0))
+
     def in_any_case(self) -> Form:
         """Return a form that reads a value in lower case and without spaces around it."""
         return self.but(read=lambda value: self.read(str(value).strip().lower()))

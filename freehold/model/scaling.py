@@ -81,7 +81,8 @@ class Scaling(Section, frozen=True):
 
     def policy(self, name: str, cpus: float) -> dict[str, Any]:
         """Return the policy of a service as Prometheus and the autoscaler read it."""
-        known = {metric: query.format(name=name, cpus=float(cpus)) for metric, query in KNOWN_METRICS.items()}
+        # Without a limit, `cpu` is in cores.
+        known = {metric: query.format(name=name, cpus=float(cpus or 1)) for metric, query in KNOWN_METRICS.items()}
         metrics = [one.for_roles(known) for one in self.metrics]
         return plain(self) | {"min": int(self.min), "max": int(self.max), "metrics": metrics}
 

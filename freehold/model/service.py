@@ -8,7 +8,7 @@ from typing import Annotated, Self
 
 from msgspec.structs import replace
 
-from freehold.model import forms, tasks
+from freehold.model import egress, forms, tasks
 from freehold.model.container import Container
 from freehold.model.credentials import placeholder_problems
 from freehold.model.files import file_problems
@@ -50,7 +50,7 @@ MetricsPath = Annotated[str, forms.optional_text(f"(?!.*%)/{_PROXY_WORD}", "a pa
 HangSeconds = Annotated[int, Form(_hang_seconds, f"at least {MIN_HANG_SECONDS}, or 0 for never")]
 Command = tuple[object, ...]
 Variables = tuple[Annotated[str, forms.text(r"\w[\w.-]*", "a list of names of variables")], ...]
-Targets = tuple[Annotated[str, forms.text(r"[\w.-]+", "a list of names from topology_endpoints")], ...]
+Targets = tuple[Annotated[str, egress.ITEM], ...]
 Settings = Annotated[
     Mapping[str, str],
     forms.mapping_of(Form(str, ""), "a mapping such as {LOG_LEVEL: info}").but(
@@ -106,10 +106,11 @@ class Service(Container, frozen=True):
     """Replicas on each host, at most 9. Ignored if `scaling` is set."""
     scaling: Scaling | None = None
     """Lets the number of replicas [follow the load](#scaling)."""
-    memory_mb: int = 256
-    """Memory limit of a replica in MiB. All replicas on a host must fit into [the memory of the host](memory.md)."""
-    cpus: float = 1.0
-    """CPU limit of a replica, in cores."""
+    memory_mb: Annotated[int, forms.WHOLE.at_least_zero()] = 256
+    """Memory limit of a replica in MiB. All replicas on a host must fit into [the memory of the host](memory.md). With
+    0, it [shares what is left](memory.md#services-without-a-limit)."""
+    cpus: Annotated[float, forms.DECIMAL.at_least_zero()] = 1.0
+    """CPU limit of a replica, in cores, or 0 for none."""
 
     # How requests reach it
     port: int = 0
@@ -132,9 +133,12 @@ class Service(Container, frozen=True):
     ready when it has run for 5 s."""
     metrics: MetricsPath = ""
     """Path for Prometheus, on the same port."""
+    start_seconds: Annotated[int, forms.number(10, 86400)] | None = None
+    """How long a replica may take to become ready, from 10 to 86400. The default is `service_ready_seconds` (60).
+    `pre_deploy` gets the longer of the two."""
     hang_seconds: HangSeconds = 0
     """A replica is killed and started again when `health` has not answered for this long. At least 20, or 0 for never.
-    Any status counts as an answer. A new replica gets `service_ready_seconds` (60) more, and one that waits for a
+    Any status counts as an answer. A new replica gets `start_seconds` more, and one that waits for a
     deploy is left alone. If your program cannot answer while it works, allow more than its longest job."""
     drain_seconds: int = 10
     """How long a replica may take to finish its work before it is killed."""
@@ -227,6 +231,12 @@ def _hang_problems(service: Service, place: Place) -> Iterator[str]:
         yield f"{place} needs `health`, the path that is checked"
 
 
+def _egress_problems(service: Service, place: Place) -> Iterator[str]:
+    for address in egress.addresses(service.egress):
+        if address.is_within(egress.NEVER):
+            yield f"{place} cannot have a loopback, link-local, multicast or metadata address (it has {address})"
+
+
 def _alias_problems(service: Service, place: Place) -> Iterator[str]:
     for kind in service.aliases:
         if kind not in service.needs or not service.needs[kind].alias_port:
@@ -289,6 +299,7 @@ _CHECKS = {
     **dict.fromkeys(("command", "entrypoint", "pre_deploy"), _command_problems),
     "settings": _setting_problems,
     "hang_seconds": _hang_problems,
+    "egress": _egress_problems,
     "aliases": _alias_problems,
     "placeholders": _placeholder_problems,
     "task": _task_problems,

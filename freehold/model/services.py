@@ -6,7 +6,7 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
-from freehold.model import forms, images, volumes
+from freehold.model import egress, forms, images, volumes
 from freehold.model.need import Consumer
 from freehold.model.needs import plain_needs
 from freehold.model.scaling import KNOWN_METRICS, METRIC_NAME, Scaling
@@ -149,8 +149,11 @@ def _broken_rules(services: Sequence[Service], groups: Groups, endpoints: Collec
             f"`image` of {_list(one.name for one in wrong)} must have the form REGISTRY/REPOSITORY:TAG, "
             f"REPOSITORY@sha256:DIGEST, or REPOSITORY with an `archive` (it is {_list(one.image for one in wrong)})."
         )
-    if unknown := sorted({name for one in services for name in one.egress}.difference(endpoints)):
-        yield f"the egress {_list(unknown)} is unknown. topology_endpoints has: {_list(endpoints)}."
+    if unknown := sorted({name for one in services for name in egress.names(one.egress)}.difference(endpoints)):
+        yield (
+            f"the egress {_list(unknown)} is unknown. topology_endpoints has: {_list(endpoints)}. An address needs a "
+            "port, such as 10.0.3.7:3306."
+        )
     if unknown := sorted({one.hosts for one in services}.difference(groups)):
         yield f"`hosts` must be a group of the inventory (it is {_list(unknown)})."
 

@@ -4,21 +4,17 @@ from __future__ import annotations
 
 import itertools
 import re
-from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
-from functools import cache
-from pathlib import Path
+from collections.abc import Iterator
 from typing import Any, ClassVar
 
 from ansible.errors import AnsibleActionFail, AnsibleTemplateError
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
-from ansible.parsing.dataloader import DataLoader
 from ansible.utils.vars import load_extra_vars
 from ansible_collections.freehold.platform.plugins.plugin_utils import events
+from ansible_collections.freehold.platform.plugins.plugin_utils.role_variables import merged, read_role
 
-from ansible import constants
 from ansible.plugins.action import ActionBase
-from freehold.ansible_compat.internals import collection_role_folder, inventory_of
+from freehold.ansible_compat.internals import inventory_of
 from freehold.ansible_compat.templates import CachingEngine, TemplateEngine
 
 DOCUMENTATION = r"""
@@ -116,16 +112,16 @@ class ActionModule(ActionBase):
         templar = CachingEngine(self._loader, task_vars)
         # Of a playbook in a collection, these are its collection.
         collections = tuple(self._task.collections or ())
-        roles = [_read_role(self._loader, name, collections) for name in templar.template(self._task.args["roles"])]
+        roles = [read_role(self._loader, name, collections) for name in templar.template(self._task.args["roles"])]
         variables = {
-            **_merged(role.defaults for role in roles),
+            **merged(role.defaults for role in roles),
             **task_vars,
-            **_merged(role.vars for role in roles),
+            **merged(role.vars for role in roles),
             **templar.resolve_to_container(self._task.args.get("variables", {})),
             **load_extra_vars(self._loader),
         }
         templar = CachingEngine(self._loader, variables)
-        options = _merged(role.options for role in roles)
+        options = merged(role.options for role in roles)
         failures = []
         for role in roles:
             rules = templar.resolve_to_container(variables.get(f"__{role.name}_rules", []))
@@ -191,50 +187,3 @@ def _texts_for_lists(options: dict[str, Any], values: dict[str, Any], parent: st
         for entry in value if isinstance(value, list) else [value]:
             if isinstance(entry, dict):
                 yield from _texts_for_lists(option.get("options", {}), entry, f"{parent}{name}.")
-
-
-def _merged(layers: Iterable[dict[str, Any]]) -> dict[str, Any]:
-    """Return the variables of all layers. The last value of a variable counts."""
-    return {name: value for layer in layers for name, value in layer.items()}
-
-
-@dataclass(frozen=True)
-class _Role:
-    """The variables of a role and of its dependencies, and the types of its own."""
-
-    name: str
-    defaults: dict[str, Any]
-    vars: dict[str, Any]
-    options: dict[str, Any]
-
-
-@cache
-def _read_role(loader: DataLoader, name: str, collections: tuple[str, ...]) -> _Role:
-    """Return a role without its tasks. Ansible looks for it in the same order."""
-    found = collection_role_folder(name, collections)
-    folders = [found] if found else [Path(folder) / name for folder in constants.DEFAULT_ROLES_PATH]
-    folder = next((folder for folder in folders if folder.is_dir()), None)
-    if folder is None:
-        known = ", ".join([*collections, *constants.DEFAULT_ROLES_PATH])
-        raise AnsibleActionFail(f"the role {name} does not exist in {known}")
-
-    def read(file: str) -> dict[str, Any]:
-        path = folder / file
-        if not path.exists():
-            return {}
-        return loader.load_from_file(str(path), unsafe=True, trusted_as_template=True) or {}
-
-    needed = [_read_role(loader, entry["role"], collections) for entry in read("meta/main.yml").get("dependencies", [])]
-    # The entry point of the whole role comes first. The name variables.yml hides the file from Ansible.
-    specs = read("meta/variables.yml") or read("meta/argument_specs.yml")
-    entry_points: dict[str, dict[str, Any]] = specs.get("argument_specs", {})
-    options, defaults = next(iter(entry_points.values()), {}).get("options", {}), read("defaults/main.yml")
-    if name == "topology":  # Ansible refuses null only for an option that has a default
-        options = options | {key: options[key] | {"default": defaults[key]} for key in options.keys() & defaults}
-        options = _merged([options, *(application.options for application in needed)])
-    return _Role(
-        name=name,
-        defaults=_merged([*(role.defaults for role in needed), defaults]),
-        vars=_merged([*(role.vars for role in needed), read("vars/main.yml")]),
-        options=options,
-    )

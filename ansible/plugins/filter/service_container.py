@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ansible_collections.freehold.platform.plugins.filter.service_volumes import volume_options
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.limits import unit_limits
 
 from freehold.model.needs import KINDS
 from freehold.model.volumes import TEMPORARY
@@ -68,4 +69,4 @@ class FilterModule:
 
     def filters(self) -> dict[str, Any]:
         """Return them by name."""
-        return {one.__name__: one for one in (container_options, alias_ports, unit_words)}
+        return {one.__name__: one for one in (container_options, alias_ports, unit_limits, unit_words)}

@@ -243,7 +243,7 @@ def _reached(service: Mapping[str, Any], network_prefix: str) -> dict[str, Any]:
         "network": f"{network_prefix}.{service['number']}",
         "port": int(service["port"]),
         "health": service["health"],
-    }
+    } | ({"start_seconds": seconds} if (seconds := service.get("start_seconds")) else {})
 
 
 def watched_services(services: list[dict[str, Any]], network_prefix: str) -> list[dict[str, Any]]:

@@ -73,6 +73,7 @@ options:
       from_backup: {description: Whether a volume may start with any last backup of another host., type: bool}
       socket: {description: Runtime socket of the host proxy., type: path, required: true}
       ready_seconds: {type: int, required: true}
+      lock_seconds: {description: How long to wait for another process that changes replicas., type: int, default: 120}
       announce_seconds: {type: int, required: true}
 """
 
@@ -109,6 +110,7 @@ class Host:
                 image=f"{platform['registry']}/{params['images'][service['name']]}",
                 pre_deploy=bool(service["pre_deploy"]),
                 is_task=bool(service.get("task")),
+                start_seconds=service.get("start_seconds"),
             )
             for service in params["services"]
         ]
@@ -329,6 +331,7 @@ def main() -> None:
                 "from_backup": {"type": "bool", "default": False},
                 "socket": {"type": "path", "required": True},
                 "ready_seconds": {"type": "int", "required": True},
+                "lock_seconds": {"type": "int", "default": 120},
                 "announce_seconds": {"type": "int", "required": True},
             },
         },
@@ -336,7 +339,7 @@ def main() -> None:
     module = AnsibleModule(argument_spec=specification, supports_check_mode=True)
     host = Host(module)
     try:
-        with alone():
+        with alone(module.params["platform"]["lock_seconds"]):
             host.run(module.params["state"])
     except OSError as error:
         module.fail_json(msg=str(error), did=host.did)

@@ -29,6 +29,16 @@ __firewall_not_internet:
 __firewall_resolvers: >-
   {{ topology_resolvers | select('match', '^[0-9.]+$') | reject('match', '^127[.]') | unique | sort }}
 
+# Addresses at which the edge hosts serve users, next to their own.
+__firewall_site: "{{ [topology_vip, topology_bgp_address] | select | list }}"
+__firewall_edge: "{{ ({'all': __firewall_networks.edge + __firewall_site} | freehold.platform.merged_networks).all }}"
+# No `egress` opens the ports of these. A host would take a container's connection for one of the container's host.
+__firewall_platform: >-
+  {{ [topology_tier_networks.values() | select | list, topology_addresses.values() | list, __firewall_site,
+      __firewall_service_networks] | flatten }}
+__firewall_outside: >-
+  {{ __firewall_services | freehold.platform.outside_ways(topology_endpoints, __firewall_platform) }}
+
 # Rows of the access matrix whose target group this host is in.
 __firewall_rows: >-
   {{ topology_all_access | selectattr('to', 'in', group_names + ['all']) }}
@@ -61,6 +71,7 @@ __firewall_bad_controllers: "{{ [topology_controller_networks] | flatten | freeh
 __firewall_bad_tier_networks: >-
   {{ topology_tier_networks.values() | select('string') | select | list
      or topology_tier_networks.values() | select | flatten | freehold.platform.not_ipv4_networks }}
+__firewall_inside: "{{ topology_services | freehold.platform.egress_within(__firewall_platform) }}"
 __firewall_rules:
   - that: topology_trusted_proxies | freehold.platform.not_ipv4_networks | length == 0
     msg: >-
@@ -83,6 +94,11 @@ __firewall_rules:
       {{ __firewall_misplaced | join(', ') }} is in a network of a service, whose containers have the addresses
       {{ topology_service_network_prefix }}.NUMBER.0/24 on each of its hosts. Set topology_service_network_prefix to the
       first two numbers of an unused network.
+  - that: __firewall_inside | length == 0
+    msg: >-
+      services: `egress` cannot open a port of the platform's hosts, tier networks or service networks
+      ({{ __firewall_inside | join(', ') }}). Use `needs` or a name from topology_endpoints. If the address is that of
+      another server, leave it out of topology_tier_networks.
   - that: (topology_access | map(attribute='from') | flatten | difference(__firewall_known_sources)) | length == 0
     msg: >-
       topology_access: `from` must name {{ __firewall_known_sources | join(', ') }} (not {{ topology_access |

@@ -16,6 +16,9 @@ __service_schedules: >-
   {{ dict(__service_here | map(attribute='name') | zip(__service_here | map('freehold.platform.read_schedules'))) }}
 # How long an update waits for the commands that run on a host.
 __service_jobs_seconds: 300
+# A process that starts a replica keeps the lock while the unit starts, and then until the replica is ready.
+__service_lock_seconds: >-
+  {{ 2 * ([60, service_ready_seconds | int] + __service_all | map(attribute='start_seconds') | select | list) | max }}
 
 __service_secret_names: >-
   {{ (__service_here | map(attribute='secrets') | flatten
@@ -91,6 +94,13 @@ __service_empty_secrets: >-
   {{ __service_secret_names | zip(__service_secret_values | map('string') | map('length')) | selectattr(1, 'eq', 0)
      | map('first') }}
 __service_budget_mb: "{{ __service_here | freehold.platform.service_memory }}"
+# The containers with `memory_mb: 0` share what the budget leaves, and at least a quarter of the host.
+__service_shared_mb: >-
+  {{ [memory_mb | int - lookup('freehold.platform.platform_memory') - __service_budget_mb | int, memory_mb | int // 4]
+     | max }}
+__service_slice: >-
+  {{ [{'src': 'shared.slice.j2', 'dest': '/etc/systemd/system/system-svc_shared.slice'}]
+     if 0 in __service_here | map(attribute='memory_mb') else [] }}
 __service_clashes: >-
   {{ __service_given.values() | map(attribute='clashes') | flatten
      + __service_here | freehold.platform.secret_clashes(service_secrets, __service_given) }}
@@ -137,6 +147,7 @@ __service_agent:
   port: "{{ topology_ports.replicas }}"
   socket: "{{ __service_platform.socket }}"
   ready_seconds: "{{ service_ready_seconds }}"
+  lock_seconds: "{{ __service_lock_seconds }}"
   record: "{{ __service_record | combine({'user': __service_agent_user, 'password': __service_agent_password}) }}"
   runs: "{{ __service_record | combine({'user': __service_runs_user, 'password': __service_agent_password}) }}"
   registry: "{{ __service_registry }}"
@@ -170,4 +181,5 @@ __service_platform:
   from_backup: "{{ service_volumes_from_backup | bool or recover | default(false) | bool }}"
   socket: /run/host-proxy/admin.sock
   ready_seconds: "{{ service_ready_seconds }}"
+  lock_seconds: "{{ __service_lock_seconds }}"
   announce_seconds: "{{ service_announce_seconds }}"

@@ -98,6 +98,7 @@ topology_all_access: >-
 # - `tiers`: the hosts of these tiers
 # - `resolvers`: the name servers in topology_resolvers, over TCP and UDP
 # - `internet`: all addresses except private ones and those of the platform
+# - `public`: the same on all ports, over TCP and UDP, and the platform's own site
 topology_endpoints: "{{ topology_components.endpoints }}"
 
 topology_resolvers: "{{ (ansible_facts['dns'] | default({})).nameservers | default([]) }}"

@@ -11,6 +11,7 @@
   port: 8000
   health: /up?full=1
   metrics: /metrics?format=prometheus
+  start_seconds: 90
   hang_seconds: 60
   drain_seconds: 5
   memory_mb: 16
@@ -18,7 +19,7 @@
   settings: {LEVEL: info}
   secrets: [orders_hmac_key]
   pre_deploy_secrets: [orders_field_key]
-  egress: [names]
+  egress: [names, public, 10.0.3.7:3306]
   command: [serve]
   entrypoint: [env, nice]
   pre_deploy: [migrate]

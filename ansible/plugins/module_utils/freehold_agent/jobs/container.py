@@ -14,6 +14,7 @@ from pathlib import Path
 
 from ..processes import FailedError, run
 from ..services.host import HOME
+from ..services.limits import unit_limits
 
 FOLDER = Path("/run/freehold-jobs")
 PUBLIC_AUTHORITIES = Path("/etc/ssl/certs/ca-certificates.crt")
@@ -101,10 +102,7 @@ class Container:
                 "After": f"svc-{self.service}-network.service",
                 "Delegate": "yes",
                 "KillMode": "mixed",
-                "MemoryMax": f"{self.memory_mb}M",
-                "MemorySwapMax": 0,
-                "CPUQuota": f"{int(self.cpus * 100)}%",
-                "TasksMax": 512,
+                **unit_limits(self.memory_mb, self.cpus),
                 "TimeoutStopSec": self.drain_seconds + 10,
                 "ExecStop": remove,
                 "ExecStopPost": remove,

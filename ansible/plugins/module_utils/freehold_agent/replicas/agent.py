@@ -29,7 +29,17 @@ from .. import files, metrics
 from ..etcd import UnreachableError
 from ..jobs.record import Runs
 from ..processes import FailedError
-from ..services.host import REMEMBERED, HostProxy, Service, Units, alone, difference, remembered_spread, settle
+from ..services.host import (
+    LOCK_SECONDS,
+    REMEMBERED,
+    HostProxy,
+    Service,
+    Units,
+    alone,
+    difference,
+    remembered_spread,
+    settle,
+)
 from ..services.record import SCALINGS, Record
 from .hanging import Watch
 
@@ -79,6 +89,7 @@ class Agent:
             drain_seconds=entry["drain_seconds"],
             image="",
             pre_deploy=False,
+            start_seconds=entry.get("start_seconds"),
         )
 
     def read(self) -> None:
@@ -97,7 +108,7 @@ class Agent:
             service = self.service(name)
             try:
                 if difference(self.units, service):
-                    with alone():
+                    with alone(self.config.get("lock_seconds", LOCK_SECONDS)):
                         self._settle(service)
             except FailedError as error:
                 self.failures[name] += 1

@@ -29,7 +29,7 @@ class Watch:
 
     def __init__(self, units: Units, service: Service, hang_seconds: float, ready_seconds: float) -> None:
         self._units, self._service = units, service
-        self._hang_seconds, self._ready_seconds = hang_seconds, ready_seconds
+        self._hang_seconds, self._ready_seconds = hang_seconds, service.start_seconds or ready_seconds
         self._silent_since: dict[int, float] = {}
 
     def run(self) -> None:

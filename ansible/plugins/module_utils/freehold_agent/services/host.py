@@ -79,6 +79,8 @@ class Service:
     pre_deploy: bool
     # Its one replica is then the runner, a program on the host.
     is_task: bool = False
+    # How long a replica may take to become ready, if that differs from the platform's time.
+    start_seconds: int | None = None
 
     @property
     def is_web(self) -> bool:
@@ -366,6 +368,7 @@ def _problem(units: Units, proxy: HostProxy, service: Service, replica: int) -> 
 
 def wait_ready(units: Units, proxy: HostProxy, service: Service, replica: int, seconds: float) -> None:
     """Wait until a replica is ready and, for a web service, healthy in the host proxy; else raise FailedError."""
+    seconds = service.start_seconds or seconds
     if problem := wait_while(lambda: _problem(units, proxy, service, replica), seconds):
         unit, image = service.unit(replica), f"Its image is {service.image}\n" if service.image else ""
         raise FailedError(f"{unit} is not ready after {seconds} s: {problem}\n{image}{units.journal(unit)}")

@@ -93,6 +93,10 @@ own_services:
     image: registry.example.com/web:1
     replicas: 2
     command: [work]
+    memory_mb: 0
+    cpus: 0
+    start_seconds: 300
+    egress: [names, public, 10.0.3.7:3306, 172.16.0.0/12:9200]
     needs: {postgres: {name: web, owner: true}, valkey: {name: web}, rabbitmq: {name: web}, encryption: {name: web}}
 
   - name: thumbs
