@@ -17,6 +17,11 @@ from freehold.model.forms import NAME_PATTERN
 COMMANDS = Panel(OPERATE)
 # The playbook checks the digest itself.
 IMAGE = Text("image", r"[A-Za-z0-9][\w.:/-]*(@sha256:\w+)?", f"be {images.FORMS}")
+DOMAIN = Text(
+    "domain",
+    r"(?=.{1,253}$)([A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?\.)+[A-Za-z][A-Za-z0-9-]{0,62}\.?",
+    "be a host name such as shop.example.com, without https://",
+)
 
 
 @COMMANDS.command(
@@ -95,6 +100,14 @@ def _run(inventory: str, service: str, schedule: str, words: tuple[str, ...]) ->
             help="Compose file to deploy instead of one service, or its folder. Repeat it to merge several files. "
             "The default is the current folder.",
         ),
+        Option(
+            ["--domain"],
+            type=DOMAIN,
+            default="",
+            example="shop.example.com",
+            is_usual=False,
+            help="Host name for the web application of that file. Later deploys remember it.",
+        ),
         Option(["--check"], is_flag=True, is_usual=False, help="Only print the plan for that file."),
         Option(["--yes"], is_flag=True, is_usual=False, help="Agree to that plan without a question."),
         INVENTORY,
@@ -108,6 +121,7 @@ def _deploy(
     archive: str | None,
     canary: bool,
     compose: tuple[Path, ...],
+    domain: str,
     check: bool,
     yes: bool,
 ) -> int:
@@ -116,12 +130,14 @@ def _deploy(
     from freehold.controller import playbooks
 
     if not (service or image or archive or canary):
-        return deploy.run(inventory, compose, check=check, yes=yes)
+        return deploy.run(inventory, compose, domain=domain.lower().rstrip("."), check=check, yes=yes)
     context = click.get_current_context()
     assert context is not None
     if not (service and image):
         missing = next(one for one in context.command.params if one.name == ("image" if service else "service"))
         raise click.MissingParameter(ctx=context, param=missing)
+    if domain:
+        raise WrongValueError("domain", "works only without a service and an image")
     if check or context.get_parameter_source("compose") == ParameterSource.COMMANDLINE:
         raise WrongValueError("check" if check else "compose", "works only without a service and an image")
     named = {"archive": archive} if archive else {}

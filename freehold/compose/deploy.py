@@ -10,7 +10,7 @@ from pathlib import Path
 import rich_click as click
 
 from freehold import paths
-from freehold.compose import choice, document, images, record, report, validation, volumes
+from freehold.compose import choice, document, images, record, report, validation
 from freehold.compose.inventory import Inventory
 from freehold.compose.plan import Plan, make
 from freehold.compose.service import Source
@@ -19,13 +19,12 @@ from freehold.controller.hints import hint
 from freehold.controller.progress import phase
 from freehold.errors import UserError
 from freehold.locks import locked
-from freehold.model.volumes import TEMPORARY
 from freehold.operations.platform import converge
 from freehold.operations.services import service_secrets
 from freehold.service_data import secret_versions
 
 
-def run(inventory: str, places: Sequence[Path], *, check: bool, yes: bool) -> int:
+def run(inventory: str, places: Sequence[Path], *, domain: str = "", check: bool, yes: bool) -> int:
     """Print the plan for these Compose files, or for one folder, and deploy them unless `check` is set.
 
     Raises:
@@ -33,13 +32,9 @@ def run(inventory: str, places: Sequence[Path], *, check: bool, yes: bool) -> in
     """
     choice.require(places, os.environ)
     file, known = record.file_of(inventory), Inventory.read(inventory)
-    plan = make(document.read(places, os.environ, known), known)
-    if plan.is_possible:
-        with phase("validate"):
-            plan.problems += validation.problems(inventory, plan)
-    print(report.text(plan), end="\n\n", flush=True)
-    if not plan.is_possible:
-        raise UserError("Nothing is changed. Fix the lines marked STOP (docs/how-to/compose.md).")
+    files = document.read(places, os.environ, known)
+    plan = make(files, known, domain)
+    _show(inventory, plan)
     if check:
         return 0
     if not yes:
@@ -47,13 +42,30 @@ def run(inventory: str, places: Sequence[Path], *, check: bool, yes: bool) -> in
     state = playbooks.state_folder(inventory)
     folder = state / "compose" / plan.project
     with locked(folder.parent / ".lock"):
-        archives = _add_images(plan, state, folder)
+        saved = _save_images(plan, state, folder)
+        first, plan = plan, make(files, known, domain, {key: image.declared for key, image in saved.items()})
+        if report.differs(first, plan):
+            print("The images declare volumes or ports, which change the plan.")
+            _show(inventory, plan)
+        for one in plan.applications:
+            one.entry["image"] = f"{plan.project}@{saved[one.key].digest}"
+            one.entry["archive"] = record.archive(saved[one.key].archive.relative_to(state))
         _record(inventory, plan, file, is_validated=record.read(file) == known.projects)
         converge.converge(inventory)
-        for old in set(folder.glob("*.tar")) - archives:
+        for old in set(folder.glob("*.tar")) - {image.archive for image in saved.values()}:
             old.unlink()
     print(f"Deployed {plan.project}. Commit {paths.short(file)}. Next: {hint('status', inventory=inventory)}")
     return 0
+
+
+def _show(inventory: str, plan: Plan) -> None:
+    """Validate and print a plan, and raise UserError if something stops it."""
+    if plan.is_possible:
+        with phase("validate"):
+            plan.problems += validation.problems(inventory, plan)
+    print(report.text(plan), end="\n\n", flush=True)
+    if not plan.is_possible:
+        raise UserError("Nothing is changed. Fix the lines marked STOP (docs/how-to/compose.md).")
 
 
 def _ask(plan: Plan) -> None:
@@ -76,8 +88,8 @@ def _record(inventory: str, plan: Plan, file: Path, *, is_validated: bool) -> No
         service_secrets.store(inventory, gone, secret_versions.REMOVED)
 
 
-def _add_images(plan: Plan, state: Path, folder: Path) -> set[Path]:
-    """Give each entry its image, and return the archives. Services with the same source share one."""
+def _save_images(plan: Plan, state: Path, folder: Path) -> dict[str, images.Image]:
+    """Return the image of each service. Services with the same source share one."""
     saved: dict[Source, images.Image] = {}
     for one in plan.applications:
         if one.source not in saved:
@@ -86,11 +98,4 @@ def _add_images(plan: Plan, state: Path, folder: Path) -> set[Path]:
                 saved[one.source] = images.save(
                     one.source, one.name, folder, current, state / f"log/image-{one.name}.log"
                 )
-        image = saved[one.source]
-        mounted = [item.split(":")[1] for item in one.entry.get("volumes", [])]
-        for declared in image.volumes:
-            if declared not in (TEMPORARY, *one.entry.get("writable", []), *mounted):
-                raise UserError(f"The image of {one.key} declares a volume: {volumes.refusal(declared)}")
-        one.entry["image"] = f"{plan.project}@{image.digest}"
-        one.entry["archive"] = record.archive(image.archive.relative_to(state))
-    return {image.archive for image in saved.values()}
+    return {one.key: saved[one.source] for one in plan.applications}

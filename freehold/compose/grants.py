@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import Any
@@ -25,24 +25,28 @@ OWNED = {"service": "name", **{name: kind.noun for name, kind in OWN_KINDS.items
 GIVEN = {
     "secret": "is a variable of the inventory",
     "external": "is an external server of the inventory",
+    "calls": "is a service outside the project",
     "egress": "is not one of the platform's own targets",
     "extension": "is an extension that would be created with a superuser's permissions",
 }
 FREE = {
     # A need opens these targets too. The stores behind them ask for a password.
-    "egress": "encryption identity internet names postgres rabbitmq rabbitmq_proxy storage traces valkey valkey_proxy",
-    # Those that PostgreSQL lets the owner of a database create, and pgvector.
+    "egress": "encryption identity internet names postgres public rabbitmq rabbitmq_proxy storage traces valkey "
+    "valkey_proxy",
+    # Those that PostgreSQL lets the owner of a database create, pgvector and PostGIS.
     "extension": "btree_gin btree_gist citext cube dict_int fuzzystrmatch hstore intarray isn lo ltree pg_trgm "
-    "pgcrypto pgvector plpgsql seg tablefunc tcn tsm_system_rows tsm_system_time unaccent uuid-ossp vector",
+    "pgcrypto pgvector plpgsql postgis "
+    "seg tablefunc tcn tsm_system_rows tsm_system_time unaccent uuid-ossp vector",
 }
 
 
 class Reach:
     """Judges what the services of one project name. `missing` collects the lines that would grant the rest."""
 
-    def __init__(self, document: Document, inventory: Inventory) -> None:
+    def __init__(self, document: Document, inventory: Inventory, names: Collection[str]) -> None:
         project, origin, self._document = document.project, document.origin, document
         self.missing: list[str] = []
+        self._names = names
         self._project, self._inventory, self._origin = project, inventory, origin
         self._previous = inventory.projects.get(project, [])
         own = {one["name"] for one in self._previous}
@@ -86,7 +90,11 @@ class Reach:
     def _reason(self, kind: str, name: str) -> str:
         """Return why something is outside the project, or nothing."""
         if kind in GIVEN:
-            return "" if name in FREE.get(kind, "").split() else f"{name} {GIVEN[kind]}"
+            free = self._names if kind == "calls" else FREE.get(kind, "").split()
+            reason = (
+                "is an address that only the inventory can open" if kind == "egress" and ":" in name else GIVEN[kind]
+            )
+            return "" if name in free else f"{name} {reason}"
         if kind not in OWNED or (kind, name) in self._owned:  # the check of the inventory refuses other kinds
             return ""
         what = f"the {OWNED[kind]} {name}"

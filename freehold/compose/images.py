@@ -14,7 +14,7 @@ from tempfile import TemporaryDirectory
 from typing import Any
 
 from freehold.compose.build_context import files_of_variables
-from freehold.compose.service import Service, Source
+from freehold.compose.service import Declared, Service, Source
 from freehold.compose.settings import SECRET_NAME, SECRET_VALUE
 from freehold.controller.progress import CommandError, Phase
 from freehold.errors import UserError
@@ -27,11 +27,11 @@ PODMAN_NAME = re.compile(r"\A_?(BUILDAH|CONTAINERS?|PODMAN)_|ASKPASS")
 
 @dataclass(frozen=True)
 class Image:
-    """A saved image, and the folders that it declares as volumes."""
+    """A saved image, and what it declares."""
 
     digest: str
     archive: Path
-    volumes: list[str]
+    declared: Declared
 
 
 def source_of(service: Service, services: Sequence[Service]) -> Source:
@@ -59,7 +59,8 @@ def source_of(service: Service, services: Sequence[Service]) -> Source:
         )
     options += [f"--file={file}", *(f"--{key}={build.text(key)}" for key in ("target", "network") if build.text(key))]
     options += [option for key, option in (("pull", "--pull-always"), ("no_cache", "--no-cache")) if build.flag(key)]
-    source = Source("", context, tuple(options), tuple(sorted(builder.variables(build, "args").items())))
+    arguments = tuple(sorted(builder.variables(build, "args").items()))
+    source = Source("", context, tuple(options), arguments, recipe=file and file.resolve())
     service.problems += [
         f"build.args: {name} looks like a secret, and its name could be a setting of Podman on this machine. "
         "Use a name such as BUILD_SECRET or PACKAGES_URL."
@@ -92,7 +93,9 @@ def save(source: Source, name: str, folder: Path, current: Phase, log: Path) -> 
         with tarfile.open(file) as archive:
             digest = _member(archive, "index.json")["manifests"][0]["digest"]
             config = _member(archive, _member(archive, digest)["config"]["digest"])
-        declared = [one.rstrip("/") for one in config.get("config", {}).get("Volumes") or {}]
+        folders, ports = (config.get("config", {}).get(key) or {} for key in ("Volumes", "ExposedPorts"))
+        numbers = (int(found[1]) for one in ports if (found := re.fullmatch(r"(\d+)(/tcp)?", one)))
+        declared = Declared(tuple(one.rstrip("/") for one in folders), tuple(numbers))
         return Image(digest, file.replace(folder / f"{digest.removeprefix('sha256:')}.tar"), declared)
 
 

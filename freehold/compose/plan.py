@@ -4,16 +4,19 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
-from freehold.compose import dependencies, entries, images, keys, ports, settings, stores, upgrade, volumes
+from freehold.compose import mounts, standard
 from freehold.compose.document import PROJECT, Document
 from freehold.compose.fields import Fields
 from freehold.compose.grants import Reach
 from freehold.compose.inventory import Inventory
+from freehold.compose.legacy import services as legacy
+from freehold.compose.legacy import upgrade
+from freehold.compose.project import STANDARD, TITLES, Project, Store
 from freehold.compose.record import Owner
-from freehold.compose.service import Service
+from freehold.compose.service import Declared, Service
 from freehold.compose.texts import slug
 from freehold.model.forms import NAME_PATTERN
 from freehold.model.services import text_problems
@@ -35,7 +38,7 @@ class Plan:
     services: list[Service]
     previous: list[dict[str, Any]]
     applications: list[Service] = field(default_factory=list)
-    replaced: list[stores.Store] = field(default_factory=list)
+    replaced: list[Store] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
     problems: list[str] = field(default_factory=list)
     grants: list[str] = field(default_factory=list)
@@ -55,52 +58,96 @@ class Plan:
         return sorted({one["name"] for one in self.previous} - {one.name for one in self.applications})
 
     @property
-    def new_stores(self) -> list[stores.Store]:
+    def new_stores(self) -> list[Store]:
         """Return the stores that the last deploy did not replace."""
         known = [(kind, need.get("name")) for one in self.previous for kind, need in one.get("needs", {}).items()]
         return [one for one in self.replaced if (one.kind, one.service.name) not in known]
 
 
-def make(document: Document, inventory: Inventory) -> Plan:
-    """Return the plan for a file. Raises UserError if a value has the wrong form."""
-    project, chosen = document.project, document.choice
+def make(
+    document: Document, inventory: Inventory, domain: str = "", declared: Mapping[str, Declared] | None = None
+) -> Plan:
+    """Return the plan for a file. Raises UserError if a value has the wrong form.
+
+    `declared` has what the image of each service declares, once the images are built.
+    """
+    name, chosen = document.project, document.choice
     given = Fields(document.content, f"{chosen.files[0].name}: ").below("services")
-    services = [Service(key, f"{project}-{slug(key)}", given.below(key), document, project) for key in given.values]
-    previous = inventory.projects.get(project, [])
-    plan = Plan(project, services, previous, notes=[*chosen.notes], problems=[*chosen.problems], files=chosen.names)
-    if document.boundary.has_refused:
-        plan.previous = []  # without the services, it cannot tell what is removed
+    services = [Service(key, f"{name}-{slug(key)}", given.below(key), document, name) for key in given.values]
+    project = Project(name, services, inventory, domain or inventory.owners.get(name, Owner()).domain)
+    plan = Plan(name, services, [], notes=[*chosen.notes], problems=[*chosen.problems], files=chosen.names)
+    if document.boundary.has_refused:  # without the services, it cannot tell what is removed
         _check_reach(plan, document, inventory)
         return plan
-    profiles = {one.strip() for one in document.parser.setting("COMPOSE_PROFILES").split(",")}
-    active = {one.key: one for one in services if _is_active(one, profiles)}
-    _sort(plan, active)
-    used = {one: dependencies.stores_of(one, plan.replaced, active) for one in plan.applications}
-    # Programs can have the name of a store in their code.
-    unnamed = [store for store in plan.replaced if not any(store in found for found in used.values())]
-    others = [one for one in services if all(one is not store.service for store in plan.replaced)]
-    for one, found in used.items():
-        dependencies.check_calls(one, others, plan.replaced)
-        more = [store for store in unnamed if all(store.kind != other.kind for other in found)]
-        entries.fill(one, found + more, inventory.groups)
+    _prepare(project, document, declared or {})
+    is_standard = _is_standard(document, inventory)
+    (standard.fill if is_standard else legacy.fill)(project)
+    plan.previous, plan.applications, plan.replaced = project.previous, project.applications, project.stores
+    plan.problems += project.problems
+    plan.notes += project.notes
+    for one in plan.applications:
         one.problems += [f"{text}." for text in text_problems(one.entry)]
     _check_clashes(plan, inventory)
     _check_reach(plan, document, inventory)
+    plan.owner = replace(plan.owner, defaults=STANDARD * is_standard, domain=project.domain)
     _check_volumes(plan)
     _check_file(plan, document)
     plan.questions += chosen.questions + _questions(plan)
-    if previous and inventory.files_of(project) is None:
+    if plan.previous and inventory.files_of(name) is None:
         _check_upgrade(plan, document, inventory)
     return plan
 
 
+def _is_standard(document: Document, inventory: Inventory) -> bool:
+    """Return whether the project has the standard defaults: it is new, has recorded them, or its file asks for them."""
+    given = Fields(document.content, f"{document.choice.files[0].name}: ").below("x-freehold")
+    if given.values.keys() - {"defaults"}:
+        raise given.wrong("defaults", "its only key at the top of the file. Put the others below a service")
+    owner = inventory.owners.get(document.project)
+    is_new = not owner and document.project not in inventory.projects
+    return bool(given.text("defaults", STANDARD, STANDARD)) or is_new or (owner or Owner()).defaults == STANDARD
+
+
+def _prepare(project: Project, document: Document, declared: Mapping[str, Declared]) -> None:
+    """Leave out the services that Compose would not start, and give the others what is known of them."""
+    profiles = {one.strip() for one in document.parser.setting("COMPOSE_PROFILES").split(",")}
+    for one in project.services:
+        own = one.fields.texts("profiles")
+        if one.extension.flag("skip"):
+            one.outcome = "left out by x-freehold"
+        elif own and not profiles & {"*", *own}:
+            one.outcome = f"left out, because COMPOSE_PROFILES has none of: {', '.join(own)}"
+    active = project.active
+    for one in active.values():
+        one.name = one.extension.text("name") or one.name
+        one.previous = next((entry for entry in project.previous if entry["name"] == one.name), {})
+        one.declared = declared.get(one.key)
+        for key in (key for key in one.dependencies if key not in active):
+            if key not in document.content["services"]:
+                one.problems.append(f"depends_on: the file has no service {key}. Correct the name.")
+            elif one.fields.below("depends_on").below(key).flag("required", default=True):
+                one.notes.append(f"depends_on: it runs without {key}, which is left out.")
+
+
 def _questions(plan: Plan) -> list[str]:
     replaced = [
-        f"Replace {one.service.key} by the platform's {stores.TITLES[one.kind]}, without its data? "
-        + stores.LIMITS[one.kind]
+        f"Replace {one.service.key} by the platform's {TITLES[one.kind]}, without its data? {one.limits}"
         for one in plan.new_stores
     ]
-    return replaced + [f"Stop and remove {name}? The data of its needs stays." for name in plan.removed]
+    # A store of the platform that becomes a container.
+    needs = {need.get("name") for one in plan.previous for need in one.get("needs", {}).values()}
+    emptied = [
+        f"Run {one.key} as a container, without the data that it has in the platform's store?"
+        for one in plan.applications
+        if one.name in needs and not one.previous
+    ]
+    own = dict.fromkeys(question for one in plan.applications for question in one.questions)
+    return [
+        *replaced,
+        *emptied,
+        *own,
+        *(f"Stop and remove {name}? The data of its needs stays." for name in plan.removed),
+    ]
 
 
 def _check_upgrade(plan: Plan, document: Document, inventory: Inventory) -> None:
@@ -111,37 +158,6 @@ def _check_upgrade(plan: Plan, document: Document, inventory: Inventory) -> None
             f"volumes: the last deploy mounted {', '.join(left)}, when ${{{PROJECT}}} had no value. To keep the "
             "files, write that name without the variable."
         )
-
-
-def _is_active(service: Service, profiles: set[str]) -> bool:
-    own = service.fields.texts("profiles")
-    if service.extension.flag("skip"):
-        service.outcome = "left out by x-freehold"
-    elif own and not profiles & {"*", *own}:
-        service.outcome = f"left out, because COMPOSE_PROFILES has none of: {', '.join(own)}"
-    return not service.outcome
-
-
-def _sort(plan: Plan, active: Mapping[str, Service]) -> None:
-    """Sort the services into stores, migrations and applications."""
-    awaited = {key for one in active.values() for key, how in one.dependencies.items() if how == dependencies.COMPLETED}
-    for one in active.values():
-        one.name = one.extension.text("name") or one.name
-        if one.key not in awaited and (store := stores.replace(one)):
-            plan.replaced.append(store)
-            continue
-        one.source = images.source_of(one, plan.services)
-        keys.report(one)
-        settings.check_commands(one)
-        for key in (key for key in one.dependencies if key not in active):
-            if key in one.document.content["services"]:
-                one.notes.append(f"depends_on: it runs without {key}, which is left out.")
-            else:
-                one.problems.append(f"depends_on: the file has no service {key}. Correct the name.")
-        if one.key not in awaited:
-            plan.applications.append(one)
-    for job in (one for one in active.values() if one.key in awaited):
-        dependencies.attach(job, plan.applications)
 
 
 def _route(route: Mapping[str, Any]) -> tuple[str, ...]:
@@ -163,17 +179,20 @@ def _check_clashes(plan: Plan, inventory: Inventory) -> None:
         names.add(one.name)
         for route in one.entry.get("routes", []):
             if (owner := routes.setdefault(_route(route), one.name)) != one.name:
-                one.problems.append(f"ports: {owner} has the route {route['path']} already. Set {ports.ROUTES}.")
-    for store in plan.replaced:
-        if len(store.databases - {""}) > 1:
-            store.service.problems.append(
-                "The variables name several databases in it, but it becomes one. Add a service for each database."
-            )
+                one.problems.append(_taken(route, owner))
+
+
+def _taken(route: Mapping[str, Any], owner: str) -> str:
+    other = "`--domain app.example.com`" if not route.get("host") else "another domain"
+    return (
+        f"ports: {owner} has the route {route.get('host', '')}{route['path']} already. Give {other}, or set "
+        "`x-freehold.routes`. If that is the sample shop, `sample_shop_enabled: false` in the inventory removes it."
+    )
 
 
 def _check_reach(plan: Plan, document: Document, inventory: Inventory) -> None:
     """Report what is outside the project and not granted, and find the secrets that the services already have."""
-    reach = Reach(document, inventory)
+    reach = Reach(document, inventory, [one.name for one in plan.applications])
     plan.problems += reach.file_problems()
     for one in plan.services:
         one.problems += reach.problems(one)
@@ -201,14 +220,14 @@ def _check_volumes(plan: Plan) -> None:
     """Report volumes that get the same name, and those of the last deploy that no service mounts."""
     if left := _left_volumes(plan):
         plan.notes.append(f"No service mounts the volume {', '.join(left)} any more. Its files stay.")
-    sources = {mount.source for one in plan.applications for mount in volumes.mounts(one) if mount.kind == "volume"}
+    sources = {mount.source for one in plan.applications for mount in mounts.of(one) if mount.kind == "volume"}
     if alike := sorted(one for one in sources if sum(slug(other) == slug(one) for other in sources) > 1):
         plan.problems.append(f"volumes: {' and '.join(alike)} would get the same name. Rename one of them.")
 
 
 def _check_file(plan: Plan, document: Document) -> None:
     for key in document.content:
-        if key == "x-freehold" or (key not in TOP_KEYS and not key.startswith("x-")):
+        if key not in TOP_KEYS and not key.startswith("x-"):
             plan.problems.append(f"{key}: not supported at the top of the file. Put everything below `services`.")
     if not plan.applications and not plan.previous:
         plan.problems.append("The file has no application to deploy. Check `profiles` and `x-freehold`.")

@@ -1,87 +1,83 @@
-"""Turn `ports` and `healthcheck` into the port, the routes and the health path of an entry."""
+"""Find the ports of a service, and turn its `healthcheck` into the health path of its entry."""
 
 from __future__ import annotations
 
 import re
+from dataclasses import dataclass
 from typing import Any
 
-from freehold.compose.service import ONLY_LOCAL, Service
+from freehold.compose import known_images, program_keys
+from freehold.compose.service import Service
 
-LOCAL_URL = re.compile(
-    r"(?:http://|(?<![\w/.-]))(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1\])(?::([0-9]{1,5}))?(/[^\s'\"`|;&)#]*)?"
-)
-OWN_ADDRESS = "(SITE|APP|BASE|PUBLIC|ROOT|EXTERNAL)_(URL|ROOT)$|(ALLOWED_HOSTS|ORIGINS?)$|(?<!MAIL_)DOMAIN$"
-LOCAL_NAME = r"(https?://)?(localhost|127\.0\.0\.1)(:\d+)?/?$"
-# SSH, mail, DNS, TLS, databases, brokers and debuggers.
-NOT_HTTP = {22, 25, 53, 443, 465, 587, 1025, 1433, 1883, 2222, 3306, 5432, 5672, 6379, 8443, 9092, 9229, 11211, 27017}
-ROUTES = "`x-freehold: {routes: [{host: app.example.com}]}`"
-
-
-def web_keys(service: Service) -> dict[str, Any]:
-    """Return `port`, `health` and `routes`, as far as the service has them."""
-    published, others = _published(service)
-    checked, path = _check(service)
-    chosen = int(service.extension.number("port"))
-    exposed = [int(found[0]) for text in service.fields.texts("expose") if (found := re.match("[0-9]{1,5}", text))]
-    offered = list(published) or list(filter(None, [checked, *exposed]))
-    port = chosen or (checked if checked in offered else next(iter(offered), 0))
-    if lost := ", ".join(one for one in (*map(str, published), *others) if one != str(port)):
-        text = f"ports: the edge forwards only HTTP, to one port, so not to {lost}."
-        if chosen:
-            service.notes.append(text)
-        else:
-            service.problems.append(f"{text} Choose one with `x-freehold: {{port: NUMBER}}`, or {ONLY_LOCAL}.")
-    keys: dict[str, Any] = {"port": port} if port else {}
-    if checked and checked == port:
-        keys["health"] = path
-    elif service.fields.values.get("healthcheck") and "health" not in service.extension.values:
-        service.notes.append("healthcheck: not used, because it is not an HTTP request to the service's port.")
-    if "routes" in service.extension.values:
-        if service.extension.values["routes"] and not port:
-            service.problems.append("ports: a route needs a port. Set `x-freehold: {port: NUMBER}`.")
-    elif published.get(port):
-        service.problems.append(
-            f"ports: {port} is open only on one address, but a route is public. Set {ROUTES}, or `routes: []`."
-        )
-    elif port in published or (chosen and lost):
-        keys["routes"] = [{}]
-    elif port:
-        service.notes.append(f"ports: none is published, so it gets no requests. To publish it, set {ROUTES}.")
-    return keys
+# SSH, mail, DNS, TLS, LDAP, databases, brokers and debuggers.
+NOT_HTTP = {
+    *(21, 22, 25, 53, 110, 143, 389, 443, 465, 587, 636, 993, 995, 1025, 1433, 1883, 1935, 2222, 3306, 5005, 5432),
+    *(5672, 6379, 8443, 8883, 9092, 9229, 9443, 11211, 27017),
+}
+# The lower its position, the likelier a port is the one that users open.
+USUAL = (80, 8080, 3000, 8000)
 
 
-def check_host_names(service: Service) -> None:
-    """Report variables that expect other host names than the requests will have."""
-    values = service.environment
-    local = [name for name, value in values.items() if re.search(OWN_ADDRESS, name) and re.match(LOCAL_NAME, value)]
-    if local and service.entry["routes"]:
-        service.notes.append(f"Set these to the address that users open, instead of localhost: {', '.join(local)}.")
-    for name, value in values.items():
-        allowed = set(re.findall(r"[\w.*-]+", value))
-        if name.endswith("ALLOWED_HOSTS") and service.entry.get("health") and not allowed & {"*", service.name}:
-            service.notes.append(f"Health checks use the host name {service.name}. Add it to {name}.")
+@dataclass(frozen=True)
+class Port:
+    """An item of `ports`: the container's port, the host's, and whether it is bound to one address of the host."""
+
+    number: int
+    outside: str
+    protocol: str
+    is_local: bool
+
+    @property
+    def may_be_http(self) -> bool:
+        """Return whether nothing shows that it has another protocol."""
+        return self.protocol == "tcp" and self.number not in NOT_HTTP and self.outside not in ("22", "222", "2222")
+
+    def __str__(self) -> str:
+        return f"{self.number}/{self.protocol}".removesuffix("/tcp")
 
 
-def _published(service: Service) -> tuple[dict[int, bool], list[str]]:
-    """Return the ports that may speak HTTP, each with whether it is bound to one address, and the other ports."""
-    ports, others = {}, []
+def published(service: Service) -> list[Port]:
+    """Return its `ports`."""
+    found = []
     for one in service.fields.each("ports"):
-        port, protocol = int(one.number("target")), one.text("protocol") or "tcp"
-        if not 0 < port < 2**16:
+        if not 0 < (number := int(one.number("target"))) < 2**16:
             raise service.fields.wrong("ports", "a list of ports such as 8080:80")
-        if protocol != "tcp" or (port in NOT_HTTP and port != service.extension.number("port")):
-            others.append(f"{port}/{protocol}")
-        else:
-            ports[port] = bool(one.text("host_ip").strip("0.:[]"))
-    return ports, others
+        is_local = bool(one.text("host_ip").strip("0.:[]"))
+        found.append(Port(number, one.text("published"), one.text("protocol") or "tcp", is_local))
+    return found
 
 
-def _check(service: Service) -> tuple[int, str]:
-    """Return the port and the path that the health check requests. The port is 0 if it does something else."""
-    check = service.fields.below("healthcheck")
-    test = " ".join(check.texts("test"))
-    test = re.sub(r"\$\{?(\w*PORT)\b\}?", lambda name: service.environment.get(name[1], name[0]), test)
-    found = LOCAL_URL.search(re.sub(r"--noproxy[ =]\S+", "", test))
-    if check.flag("disable") or not found or not re.search("curl|wget|http://", test) or re.search("[$?]", found[0]):
-        return 0, ""
-    return int(found[1] or 80), found[2] or "/"
+def of_http(service: Service) -> int:
+    """Return the port on which it most likely answers HTTP, or 0 if the file shows none."""
+    if chosen := int(service.extension.number("port")):
+        return chosen
+    checked = program_keys.checked(service)[0]
+    ports = [one for one in published(service) if one.may_be_http]
+    ports.sort(key=lambda one: (one.is_local, one.outside != "80", one.number != checked, one.number not in USUAL))
+    exposed = [int(found[0]) for text in service.fields.texts("expose") if (found := re.match("[0-9]{1,5}", text))]
+    return next(
+        (one for one in (*(port.number for port in ports), checked, *exposed) if one and one not in NOT_HTTP), 0
+    )
+
+
+def of_image(service: Service) -> int:
+    """Return the port of HTTP among those that its image exposes, or 0."""
+    ports = [one for one in (service.declared.ports if service.declared else ()) if one not in NOT_HTTP]
+    return min(ports, key=lambda one: (one not in USUAL, one), default=0)
+
+
+def keys(service: Service) -> dict[str, Any]:
+    """Return `port` and `health`, as far as the file shows them."""
+    if known_images.store_port(service) and not service.extension.values.get("port"):
+        return {}
+    port, (checked, path) = of_http(service), program_keys.checked(service)
+    found: dict[str, Any] = {"port": port} if port else {}
+    return found | ({"health": path} if checked and checked == port and _would_pass(service, path) else {})
+
+
+def _would_pass(service: Service, path: str) -> bool:
+    """Return whether the platform's check would pass too. It sends another `Host`, and accepts no redirect."""
+    test = " ".join(service.fields.below("healthcheck").texts("test"))
+    allowed = [value for name, value in service.environment.items() if re.search("ALLOWED_?HOSTS$", name)]
+    is_refused = any(not {"*", service.name} & set(re.findall(r"[\w.*-]+", value)) for value in allowed)
+    return path != "/" and not is_refused and not re.search(r" (-[a-zA-Z]*[HuL]|--header|--user|--location)\b", test)

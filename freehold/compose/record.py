@@ -27,12 +27,15 @@ HEAD = "---\n# Written by `freehold deploy` from Compose files. Commit it, and m
 class Owner:
     """Where the file of a project comes from, and the names of all services and stores that it has had, by kind.
 
-    `files` are the Compose files of its last deploy other than the main one. 0.1.0 recorded none.
+    `files` are the Compose files of its last deploy other than the main one. 0.1.0 recorded none. `defaults` is
+    `standard`, or empty for those of 0.1.0. `domain` is the last one that a deploy was given.
     """
 
     source: str = ""
     names: dict[str, list[str]] = field(default_factory=dict)
     files: list[str] | None = None
+    defaults: str = ""
+    domain: str = ""
 
 
 def file_of(inventory: str) -> Path:
@@ -70,7 +73,7 @@ def owners(file: Path) -> dict[str, Owner]:
     try:
         return {project: Owner(**values) for project, values in read(file, OWNERS).items()}
     except (TypeError, AttributeError):
-        raise UserError(f"{file}: each of {OWNERS} can have `source`, `names` and `files`. Restore the file.") from None
+        raise UserError(f"{file}: each of {OWNERS} can have {', '.join(asdict(Owner()))}. Restore the file.") from None
 
 
 @contextmanager
@@ -87,7 +90,9 @@ def changed(
         for key, value in (pair for entry in listed.value for pair in entry.value):
             if key.value == "archive":  # the only template, and never a user's text
                 value.tag, value.style = "tag:yaml.org,2002:str", '"'
-    owned = read(file, OWNERS) | ({project: asdict(owner)} if owner else {})
+    # Without the empty keys, a project with the defaults of 0.1.0 keeps its record.
+    given = {project: {key: value for key, value in asdict(owner).items() if value != ""}} if owner else {}
+    owned = read(file, OWNERS) | given
     text = yaml.serialize(root, allow_unicode=True, width=1000)
     text += secrets.as_yaml({NAMES: read(file, NAMES) | names, OWNERS: owned})
     files.replace(file, HEAD + text)

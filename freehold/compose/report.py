@@ -12,7 +12,7 @@ from freehold.compose.service import Service
 from freehold.model.forms import visible
 
 GRANT_ADVICE = "If you agree, add these lines to the list in group_vars/all/main.yml of the inventory, or start it:"
-EGRESS = {"names": "name servers", "internet": "port 443 of public addresses"}
+EGRESS = {"names": "name servers", "internet": "port 443 of public addresses", "public": "public addresses"}
 
 
 def text(plan: Plan) -> str:
@@ -24,11 +24,17 @@ def text(plan: Plan) -> str:
     lines += _rows("question", plan.questions)
     lines += _rows("note", [*plan.notes, *_of_services(plan, lambda one: one.notes)])
     for one in plan.services:
-        kind = "web service" if one.entry.get("routes") else "service" if one.problems else "worker"
+        kind = "web service" if one.entry.get("routes") else "job" if one.is_job else "service"
         lines += [""] * bool(lines[-1]) + [f"{one.key}: {one.outcome or f'{kind} {one.name}'}"]
         lines += [_row(name, value) for name, value in _facts(one) if value] if one.entry else []
     # Otherwise a text of the file could forge or hide lines.
     return "\n".join(map(visible, lines)).rstrip()
+
+
+def differs(first: Plan, second: Plan) -> bool:
+    """Return whether two plans for the same file have other entries, problems or notes."""
+    one, other = ([(each.entry, each.problems, each.notes) for each in plan.services] for plan in (first, second))
+    return one != other or first.problems != second.problems
 
 
 def _of_services(plan: Plan, remarks: Callable[[Service], list[str]]) -> list[str]:
@@ -51,18 +57,20 @@ def _rows(name: str, texts: list[str]) -> list[str]:
 def _facts(service: Service) -> Iterator[tuple[str, object]]:
     entry = service.entry
     yield "image", f"built in {service.source.context}" if service.source.context else service.source.image
-    count = (
-        "by load"
-        if entry.get("scaling")
-        else f"{entry['replicas']} on {'one' if entry.get('volumes') else 'each'} host"
-    )
-    yield "replicas", f"{count}, each with {entry.get('memory_mb', 256)} MB and {entry.get('cpus', 1)} CPU"
+    yield "runs", _count(service) + _limits(entry)
     yield "hosts", entry.get("hosts")
     for route in entry["routes"]:
-        yield "route", f"{route.get('host', '')}{route['path']} is public, and leads to port {entry.get('port')}"
+        port = (
+            "the port that its image exposes"
+            if service.has_port_of_image
+            else f"port {route.get('port', entry.get('port'))}"
+        )
+        yield "route", f"{route.get('host', '')}{route['path']} is public, and leads to {port}"
     for port in uses.texts(entry, "publish.port"):
         yield "publish", f"port {port} of the edge is open to {', '.join(uses.texts(entry, 'publish.allow'))}"
-    yield "ready", entry.get("health") or ("when its port is open" if entry["routes"] else "after 5 s")
+    yield "ready", entry.get("health") or "when its port is open" * bool(entry["routes"])
+    yield "after", ", ".join(entry.get("after", []))
+    yield "calls", ", ".join(host for host, name in entry.get("calls", {}).items() if name != service.name)
     yield "metrics", entry.get("metrics")
     yield "needs", ", ".join(_needs(entry))
     yield "schedules", ", ".join(uses.texts(entry, "schedules.name"))
@@ -70,13 +78,37 @@ def _facts(service: Service) -> Iterator[tuple[str, object]]:
     yield "reaches", ", ".join(["its needs", *(EGRESS.get(str(name), str(name)) for name in egress)])
     yield "volumes", ", ".join(entry.get("volumes", []))
     yield "writable", ", ".join(entry.get("writable", []))
+    yield "files", ", ".join(dict.fromkeys(one.get("folder", one["path"]) for one in entry.get("files", [])))
     settings = entry.get("settings", {})
     yield "settings", ", ".join(name for name, value in settings.items() if "{needs." not in value)
     yield "rewritten", ", ".join(name for name, value in settings.items() if "{needs." in value)
-    yield "vault", ", ".join(service.secrets)
+    paths = {one.get("secret"): one["path"] for one in entry.get("files", [])}
+    yield "vault", ", ".join(paths.get(name, name) for name in service.secrets)
     named = [f"{name} of the inventory" for kind, name, _ in uses.of(entry) if kind == "secret"]
     by_hand = [f"{name} from `freehold secrets`" for name in service.other_secrets if name not in service.secrets]
     yield "secrets", ", ".join(named + by_hand)
+
+
+def _count(service: Service) -> str:
+    entry = service.entry
+    if service.is_job:
+        return "once for each deploy"
+    if entry.get("singleton"):
+        return "once, with failover"
+    return (
+        "by load"
+        if entry.get("scaling")
+        else f"{entry['replicas']} on {'one' if entry.get('volumes') else 'each'} host"
+    )
+
+
+def _limits(entry: Mapping[str, Any]) -> str:
+    limits = [
+        f"{value} {unit}"
+        for value, unit in ((entry.get("memory_mb", 256), "MB"), (entry.get("cpus", 1), "CPU"))
+        if value
+    ]
+    return f", with at most {' and '.join(limits)}" if limits else ""
 
 
 def _needs(entry: Mapping[str, Any]) -> Iterator[str]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
@@ -14,6 +15,7 @@ from freehold.compose.filled import Filled
 
 EXTENSION = "x-freehold"
 ONLY_LOCAL = "move it to a file that you do not deploy"
+HOST = re.compile(r"(.*?)(?:HOST(?:NAME)?|SERVER|ADDR(?:ESS)?|ENDPOINT|UPSTREAM)", re.IGNORECASE)
 
 
 @dataclass(frozen=True)
@@ -25,6 +27,15 @@ class Source:
     options: tuple[str, ...] = ()
     arguments: tuple[tuple[str, str], ...] = ()
     always_pull: bool = False
+    recipe: Path | None = None
+
+
+@dataclass(frozen=True)
+class Declared:
+    """The folders that an image declares as volumes, and the TCP ports that it exposes."""
+
+    volumes: tuple[str, ...] = ()
+    ports: tuple[int, ...] = ()
 
 
 @dataclass(eq=False)
@@ -32,6 +43,7 @@ class Service:
     """`key` is its name in the file, and `name` that on the platform. `problems` stop the deploy, `notes` do not.
 
     `secrets` come from the file, and `other_secrets` from `freehold secrets set`. `files` are those that it reads.
+    `previous` is its entry of the last deploy. `declared` is known once its image is built.
     """
 
     key: str
@@ -47,6 +59,25 @@ class Service:
     files: list[tuple[str, Path]] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
     problems: list[str] = field(default_factory=list)
+    questions: list[str] = field(default_factory=list)
+    previous: dict[str, Any] = field(default_factory=dict)
+    declared: Declared | None = None
+    has_port_of_image: bool = False
+
+    @property
+    def program(self) -> str:
+        """Return the name of its image without registry and tag, such as postgres."""
+        return re.split("[:@]", self.fields.text("image").partition("@")[0].rpartition("/")[2])[0]
+
+    @property
+    def is_job(self) -> bool:
+        """Return whether it runs once for each deploy."""
+        return self.entry.get("kind") == "job"
+
+    @property
+    def may_be_replaced(self) -> bool:
+        """Return whether the platform may do its work instead."""
+        return self.extension.text("replace") != "false"
 
     @property
     def extension(self) -> Fields:
@@ -99,6 +130,26 @@ class Service:
         found = {link.partition(":")[0]: "" for link in self.fields.texts("links")}
         given = self.fields.below("depends_on")
         return found | {key: given.below(key).text("condition") for key in given.values}
+
+    @property
+    def awaited(self) -> list[str]:
+        """Return the services that must have ended before it starts."""
+        return [key for key, condition in self.dependencies.items() if condition == "service_completed_successfully"]
+
+    @property
+    def networks(self) -> set[str]:
+        """Return the networks that it is on."""
+        return set(self.fields.texts("networks")) or {"default"}
+
+    def is_named_in(self, name: str, value: str) -> bool:
+        """Return whether a variable or a command has its address."""
+        if re.search("ALLOWED|ORIGIN|NO_PROXY|IMAGE", name.upper()):
+            return False
+        if value in self.hosts:
+            return bool(HOST.fullmatch(name))
+        host = f"(?:{'|'.join(map(re.escape, self.hosts))})"
+        before = r"://(?:[^\s/]*@)?|(?i:host|server)=|--host |-h "
+        return bool(re.search(rf"(?:{before}){host}(?![\w.-]|[^\s/]*@)|(?<![\w./-]){host}:\d+(?![\w.@])", value))
 
     @cached_property
     def hosts(self) -> list[str]:

@@ -50,5 +50,8 @@ def of(entry: Mapping[str, Any]) -> Iterator[Use]:
         yield from (Use(kind, name, key) for name in texts(entry, key))
     for kind, need in entry.get("needs", {}).items():
         yield Use(*of_need(entry["name"], kind, need), f"needs.{kind}")
+    calls = entry.get("calls") or []
+    for name in dict.fromkeys(calls.values() if isinstance(calls, Mapping) else calls):
+        yield Use("calls", name, "calls")
     for item in texts(entry, "volumes"):
         yield Use("volume", item.partition(":")[0].strip(), "volumes")

@@ -1,124 +1,263 @@
-"""What an application mounts. A named volume stays a volume; any other mount that may hold data stops the deploy."""
+"""Decide what each mount becomes: a volume for data, `files` for settings, or nothing."""
 
 from __future__ import annotations
 
+import hashlib
 import re
-from collections.abc import Mapping
-from dataclasses import dataclass, field
-from pathlib import PurePosixPath
+from pathlib import Path, PurePosixPath
 
+from freehold.compose import files, mounts, program_keys
 from freehold.compose.fields import Fields
+from freehold.compose.mounts import Mount
+from freehold.compose.project import Project
 from freehold.compose.service import ONLY_LOCAL, Service
-from freehold.compose.texts import slug
-from freehold.model.forms import NAME_PATTERN
+from freehold.compose.texts import read_text, slug
 from freehold.model.volumes import GROUP, TEMPORARY
 
-
-@dataclass(frozen=True)
-class Mount:
-    """An item of `volumes` or `tmpfs`."""
-
-    kind: str
-    source: str
-    target: str
-    is_read_only: bool = False
-    is_part: bool = False
-
-
-@dataclass
-class Folders:
-    """The keys `writable` and `volumes` of an entry."""
-
-    writable: list[str] = field(default_factory=list)
-    volumes: list[str] = field(default_factory=list)
+MAX_NAME = 40
+# Each container has its own, or needs none.
+_GIVEN = (TEMPORARY, "/dev/shm", "/etc/localtime", "/etc/timezone", "/dev/urandom", "/dev/random")  # noqa: S108
+_OF_HOST = re.compile(r"/|/(proc|sys|dev|run|etc|lib|boot|var/(run|log|lib/docker))(/.*)?")
+_SETTINGS = re.compile(r"^/etc/(?!letsencrypt)|/etc(/|$)|initdb|\.d$")
+_DATA = re.compile(
+    r"(?i)^/var/(lib|opt|log)/|(data(base)?|(?<![a-z])db|storage|uploads?|media|files|logs?|cache|backups?|library|"
+    r"state|content|system|exports?|consume|attachments|letsencrypt|config|home|repositories)s?(/|$|[_-])"
+)
+_FILE_NAME = re.compile(
+    r"(?i)(\.(conf|cnf|cfg|ini|json|ya?ml|toml|xml|env|sh|sql|py|js|php|pem|crt|key|txt|template|db|sqlite3?|properties)|(Caddy|Docker)file)$"
+)
+_DATABASE_FILE = re.compile(r"(?i)\.(db|sqlite3?)$")
+# Images declare such folders as volumes for speed.
+_DISPOSABLE = re.compile(r"/(tmp|temp|run|cache|logs?)(/|$)")
 
 
-def mounts(service: Service) -> list[Mount]:
-    """Return what a service mounts."""
-    found = [Mount("tmpfs", "", text.partition(":")[0].rstrip("/")) for text in service.fields.texts("tmpfs")]
-    for one in service.fields.each("volumes"):
-        kind, source, target, is_read_only = *map(one.text, ("type", "source", "target")), one.flag("read_only")
-        found.append(Mount(kind, source, target.rstrip("/"), is_read_only, bool(one.below("volume").text("subpath"))))
-    return found
+def fill(project: Project) -> None:
+    """Give each application its `volumes`, `writable` and `files`. Those that share a volume get the same host."""
+    found = [(one, mount) for one in project.applications for mount in mounts.of(one)]
+    # A folder that one service writes is data for those that read it too.
+    data = {mount.source for one, mount in found if mount.kind == "bind" and _is_data(one, mount)}
+    sources: dict[str, set[str]] = {}
+    for one in project.applications:
+        volumes = _fill(one, project, data)
+        for name, mount in volumes:
+            sources.setdefault(name, set()).add(
+                mounts.shown(one, mount) if mount.source else f"{one.key}:{mount.target}"
+            )
+    for alike in (sorted(one) for one in sources.values() if len(one) > 1):
+        project.problems.append(f"volumes: {' and '.join(alike)} would get the same name. Rename one of them.")
+    for one, mount in found:
+        outer = [
+            (other, each) for other, each in found if each.source in data and mount.source.startswith(f"{each.source}/")
+        ]
+        if mount.source in data and any(other is not one for other, _ in outer):
+            one.problems.append(
+                f"volumes: {mounts.shown(one, mount)} is inside a folder that another service mounts, but each becomes "
+                "a volume of its own. Mount the same folder in both."
+            )
+    _place(project)
 
 
-def refusal(folder: str) -> str:
-    """Return why a volume without a name cannot be kept, and the ways out."""
+def _fill(service: Service, project: Project, data: set[str]) -> list[tuple[str, Mount]]:
+    """Add the keys to an entry, and return its volumes."""
+    writable = [folder.rstrip("/") for folder in service.extension.texts("writable")]
+    own = [one for one in mounts.of(service) if one.target not in (*_GIVEN, *writable)]
+    code = [one.target for one in own if one.kind == "bind" and _is_code(service, one)]
+    volumes, delivered = [], files.of_configs(service)
+    for mount in own:
+        if mount.kind == "tmpfs" or _options(service, mount).text("type") == "tmpfs":
+            writable.append(mount.target)
+        elif mount.target in code:
+            service.notes.append(
+                f"volumes: {mount.target} is not mounted. It has the code that the image was built with."
+            )
+        elif re.match("[A-Za-z]:", mount.target):
+            service.problems.append(
+                f"volumes: Compose reads {mount.target} as a Windows drive. Give the volume a longer key."
+            )
+        elif mount.kind == "volume" and mount.source:
+            volumes.append((_named(service, mount, project), mount))
+        elif mount.kind == "volume":
+            # Below mounted code, it only uncovers the image's files, such as node_modules.
+            if not any(map(PurePosixPath(mount.target).is_relative_to, code)):
+                volumes += _unnamed(service, mount.target)
+        elif mount.kind != "bind" or _is_of_host(service, mount):
+            _refuse(service, mount)
+        elif mount.source in data:
+            volumes.append((_of_folder(service, mount), mount))
+        else:
+            delivered += _settings(service, mount, writable)
+    taken = {*_GIVEN, *writable, *(one.target for one in own)}
+    volumes += [pair for folder in _of_image(service) if folder not in taken for pair in _unnamed(service, folder)]
+    keys = {
+        "volumes": [f"{name}:{mount.target}{':ro' * mount.is_read_only}" for name, mount in volumes],
+        "writable": [folder for folder in dict.fromkeys(writable) if folder != TEMPORARY],
+        "files": files.items(service, delivered),
+    }
+    service.entry |= {key: value for key, value in keys.items() if value}
+    return volumes
+
+
+def _name(*parts: str) -> str:
+    """Return a valid name. One that is too long keeps its start, and gets a checksum."""
+    name = slug("-".join(parts))
+    return name if len(name) <= MAX_NAME else f"{name[:33].rstrip('-')}-{hashlib.sha256(name.encode()).hexdigest()[:6]}"
+
+
+def _declaration(service: Service, mount: Mount) -> Fields:
+    return Fields(service.document.content, "").below("volumes").below(mount.source if mount.kind == "volume" else "")
+
+
+def _options(service: Service, mount: Mount) -> Fields:
+    return _declaration(service, mount).below("driver_opts")
+
+
+def _named(service: Service, mount: Mount, project: Project) -> str:
+    declared = _declaration(service, mount)
+    is_local = declared.text("driver") in ("", "local") and _options(service, mount).text("type") in (
+        "",
+        "none",
+        "bind",
+    )
+    if mount.is_part or not is_local:
+        service.problems.append(
+            f"volumes: the platform creates {mount.source} as a folder of its own. Remove `driver`, `driver_opts` and "
+            "`subpath`, and copy the files in after the deploy (docs/how-to/volumes.md)."
+        )
+    name = slug(declared.text("name") or mount.source)
+    known = [item.partition(":")[0] for one in project.previous for item in one.get("volumes", [])]
+    known += [str(one.get("volume")) for one in project.inventory.grants if one["project"] == project.name]
+    is_whole = declared.text("name") or declared.flag("external")
     return (
-        f"the files in {folder} would be lost. To keep them, mount a named volume there: `volumes: ['data:{folder}']`. "
-        f"If they may be lost, set `x-freehold: {{writable: [{folder}]}}`."
+        _name(name)
+        if is_whole and (name in known or name.startswith(f"{project.name}-"))
+        else _name(project.name, name)
     )
 
 
-def _named(service: Service, mount: Mount) -> str:
-    """Return the item of the entry's `volumes`."""
-    declared = Fields(service.document.content, "").below("volumes").below(mount.source)
-    name = slug(declared.text("name") or f"{service.project}-{mount.source}")
-    is_plain = declared.text("driver") in ("", "local") and not declared.values.get("driver_opts")
-    if mount.is_part or declared.flag("external") or not is_plain:
-        service.problems.append(
-            f"volumes: the platform creates {mount.source} as a folder of its own. Remove `external`, `driver`, "
-            "`driver_opts` and `subpath`, and copy the files in after the deploy (docs/how-to/volumes.md)."
-        )
-    if not re.fullmatch(NAME_PATTERN, name):
-        service.problems.append(
-            f"volumes: {name} is no valid name. Give {mount.source} a `name` of at most 40 characters, a letter first."
-        )
-    if re.search(r"\s", mount.target):
-        service.problems.append(f"volumes: the folder `{mount.target}` has a space. Mount the volume at another one.")
-    return f"{name}:{mount.target}{':ro' * mount.is_read_only}"
-
-
-def _shown(service: Service, mount: Mount) -> str:
-    """Return the source of a mount as the file has it. Compose makes it absolute."""
-    return mount.source.replace(f"{service.document.parser.folder}/", "./", 1)
-
-
-def folders(service: Service) -> Folders:
-    """Return the folders that are writable and the volumes, and report each other mount."""
-    chosen = [folder.rstrip("/") for folder in service.extension.texts("writable")]
-    found, result = mounts(service), Folders(list(chosen))
-    code = [one.target for one in found if one.kind == "bind" and service.path(one.source) == service.source.context]
-    for one in found:
-        # An unnamed volume below the code only uncovers the image's files, such as node_modules.
-        uncovers = not one.source and any(map(PurePosixPath(one.target).is_relative_to, code))
-        if one.kind == "tmpfs":
-            result.writable.append(one.target)
-        elif one.target in (*chosen, TEMPORARY):
-            service.notes.append(f"volumes: each replica has its own {one.target} of 64 MB, which a restart resets.")
-        elif one.target in (*code, "/etc/localtime", "/etc/timezone") or uncovers:
-            service.notes.append(f"volumes: {one.target} is not mounted. It has the image's files, and is read-only.")
-        elif re.match("[A-Za-z]:", one.target):
-            service.problems.append(
-                f"volumes: Compose reads {one.target} as a path on a Windows drive. Give the volume a longer key, and "
-                f"keep its files with `name: {service.project}-{one.target[0]}`."
-            )
-        elif one.target.endswith(".sock"):
-            service.problems.append(
-                f"volumes: replicas get no socket of a host, such as {one.target}. Set `x-freehold: {{skip: true}}`."
-            )
-        elif one.kind == "bind":
-            service.problems.append(
-                f"volumes: the hosts do not have {_shown(service, one)}. Copy code and settings into the image, and "
-                f"store data in the database, a bucket or a named volume. Then {ONLY_LOCAL}."
-            )
-        elif one.kind == "volume" and one.source:
-            result.volumes.append(_named(service, one))
-        else:
-            service.problems.append(f"volumes: {refusal(one.target)}")
-    result.writable = [folder for folder in dict.fromkeys(result.writable) if folder != TEMPORARY]
-    return result
-
-
-def check_host(service: Service, group: str, groups: Mapping[str, int]) -> None:
-    """Report what it means that a service with volumes runs on the one host of a group."""
-    if groups.get(group) == 1:
+def _unnamed(service: Service, folder: str) -> list[tuple[str, Mount]]:
+    """Return the volume for a folder that Docker would give each container, unless its files may be lost."""
+    if service.is_job or _DISPOSABLE.search(folder) or folder.endswith("/node_modules"):
+        return []
+    if program_keys.count(service) > 1 or service.extension.values.keys() & {"replicas", "scaling"}:
         service.notes.append(
-            f"volumes: it runs only on the host of the group {group}, and is down during a deploy and while that host "
-            "is. The files start as those of the image, and are backed up every hour (docs/how-to/volumes.md)."
+            f"Each replica has its own {folder}, and loses it when it stops. A named volume would stay."
         )
+        return []
+    return [(_name(service.name, folder), Mount("volume", "", folder))]
+
+
+def _of_image(service: Service) -> list[str]:
+    """Return the folders that its image declares as volumes. Until it is built, those of the last deploy count."""
+    before = [item.split(":")[:2] for item in service.previous.get("volumes", [])]
+    declared = service.declared.volumes if service.declared else None
+    return (
+        [folder for name, folder in before if name == _name(service.name, folder)] if declared is None else [*declared]
+    )
+
+
+def _of_folder(service: Service, mount: Mount) -> str:
+    source = service.path(mount.source)
+    relative = (
+        Path(mount.source).relative_to(folder)
+        if Path(mount.source).is_relative_to(folder := service.document.parser.folder)
+        else None
+    )
+    # A path outside the project differs between operators.
+    name = _name(service.project, *(relative.parts or ["folder"] if relative else Path(mount.source).parts[-2:]))
+    is_new = not any(item.startswith(f"{name}:") for item in service.previous.get("volumes", []))
+    if is_new and service.document.boundary.is_open(source) and files.below(source):
+        service.questions.append(
+            f"Start {mounts.shown(service, mount)} as an empty volume, without the files that it has here? If they are "
+            "settings, mount it with `:ro`. If they are data, copy them in after the deploy (docs/how-to/volumes.md)."
+        )
+    return name
+
+
+def _is_code(service: Service, mount: Mount) -> bool:
+    """Return whether a mount only repeats what the build has copied into the image."""
+    context, source = service.source.context, service.path(mount.source)
+    if not context or not source.is_relative_to(context) or not source.is_dir() or not service.source.recipe:
+        return False
+    if not service.document.boundary.is_open(source) or not service.document.boundary.is_open(service.source.recipe):
+        return False
+    is_copied = re.search(r"(?im)^\s*(COPY|ADD)\s", read_text(service.source.recipe))
+    return bool(is_copied) and (source == context or (files.is_too_large(source) and not _is_data(service, mount)))
+
+
+def _is_of_host(service: Service, mount: Mount) -> bool:
+    is_inside = service.path(mount.source).is_relative_to(service.document.boundary.root)
+    return mount.source.endswith(".sock") or (not is_inside and bool(_OF_HOST.fullmatch(mount.source)))
+
+
+def _is_data(service: Service, mount: Mount) -> bool:
+    """Return whether a mounted folder is one in which the program keeps its files."""
+    source, shown = service.path(mount.source), mounts.shown(service, mount)
+    if mount.is_read_only or source == service.source.context or _is_of_host(service, mount):
+        return False
+    if any(item.split(":")[1] == mount.target for item in service.previous.get("volumes", [])):
+        return True
+    is_open = service.document.boundary.is_open(source)
+    if not is_open or not source.is_dir():
+        return (
+            not (is_open and source.exists())
+            and not _FILE_NAME.search(source.name)
+            and not _FILE_NAME.search(mount.target)
+        )
+    if not files.below(source):
+        return True
+    return not _SETTINGS.search(mount.target) and bool(_DATA.search(mount.target) or _DATA.search(Path(shown).name))
+
+
+def _settings(service: Service, mount: Mount, writable: list[str]) -> list[files.File]:
+    source, shown = service.path(mount.source), mounts.shown(service, mount)
+    is_open = service.document.boundary.is_open(source)
+    if _DATABASE_FILE.search(mount.target) and not mount.is_read_only:
+        service.problems.append(f"volumes: what it writes to {shown} would be lost. Mount the file's folder instead.")
+    elif is_open and not source.is_file() and not _FILE_NAME.search(source.name) and not files.below(source):
+        service.notes.append(f"volumes: {shown} has no files, so {mount.target} gets none.")
+        writable.append(mount.target)
+    else:
+        if is_open and source.is_dir() and not mount.is_read_only and not _SETTINGS.search(mount.target):
+            service.notes.append(
+                f"volumes: it gets a copy of {shown} that it cannot change. If it writes there, mount a named volume."
+            )
+        return files.of_mount(service, mount)
+    return []
+
+
+def _refuse(service: Service, mount: Mount) -> None:
+    if mount.source.endswith(("docker.sock", "podman.sock")):
+        if not service.previous:
+            service.questions.append(
+                f"Run {service.key} without the Docker socket? It cannot see or start containers. To leave it out, "
+                "set `x-freehold: {skip: true}`."
+            )
+    elif re.match("/etc/(ssl|pki|ca-certificates|passwd|group|machine-id)", mount.source):
+        service.notes.append(f"volumes: {mount.target} is that of the image, not that of the host.")
     else:
         service.problems.append(
-            f"volumes: its files are on one host, but the group {group} has {groups.get(group, 0)}. Add "
-            f"`{GROUP}: {{hosts: {{HOST: {{}}}}}}` with an app host to hosts.yml, and leave `hosts` out."
+            f"volumes: replicas have no access to {mount.source or mount.kind} of the host. If the program works "
+            f"without it, {ONLY_LOCAL}."
         )
+
+
+def _place(project: Project) -> None:
+    """Give the same group to services that share a volume, and report what a new volume means."""
+    names = {one: {item.partition(":")[0] for item in one.entry.get("volumes", [])} for one in project.applications}
+    for service in (one for one in names if names[one]):
+        sharing = [service]
+        for one in sharing:
+            sharing += [other for other in names if names[other] & names[one] and other not in sharing]
+        chosen = sorted({one.extension.text("hosts") for one in sharing} - {""})
+        group = service.extension.text("hosts") or next(iter(chosen), GROUP)
+        service.entry |= {"hosts": group} if chosen else {}
+        if (hosts := project.inventory.groups.get(group, 0)) != 1:
+            service.problems.append(
+                f"volumes: its files are on one host, but the group {group} has {hosts}. Add "
+                f"`{GROUP}: {{hosts: {{HOST: {{}}}}}}` with an app host to hosts.yml, and leave `hosts` out."
+            )
+        elif set(service.entry["volumes"]) - set(service.previous.get("volumes", [])):
+            service.notes.append(
+                f"volumes: no failover. It runs only on the host of the group {group}, and is down during a deploy. A "
+                "new volume starts empty or with the image's files, and is backed up every hour."
+            )

@@ -14,7 +14,7 @@ import pytest
 import yaml
 
 from freehold import paths
-from freehold.compose import document, entries, grants, origin, record, report, uses
+from freehold.compose import document, extension, grants, origin, record, report, uses
 from freehold.compose.inventory import GRANTS, Inventory
 from freehold.compose.plan import Plan, make
 from freehold.controller import specs
@@ -42,7 +42,8 @@ INVENTORY = Inventory(
 # Its own limits, processes, folders and host names. The check of the inventory refuses a number or port in use.
 ONLY_ITS_OWN = (
     "kind number port health metrics hosts replicas scaling memory_mb cpus drain_seconds aliases schedules waf limits "
-    "publish hang_seconds skip settings writable entrypoint command pre_deploy"
+    "publish hang_seconds skip settings writable entrypoint command pre_deploy confinement singleton start_seconds "
+    "disk_mb"
 )
 
 
@@ -134,7 +135,7 @@ def test_its_own_needs_no_grant(tmp_path: Path, web: str) -> None:
 
 def test_each_key_is_judged_or_concerns_only_the_service() -> None:
     judged = {key.partition(".")[0] for key in uses.KEYS} | {"routes"}
-    assert {*entries.REPLACING, *entries.COMBINED} == judged | set(ONLY_ITS_OWN.split())
+    assert {*extension.REPLACING, *extension.COMBINED} == judged | set(ONLY_ITS_OWN.split())
     assert {kind for kind, need in KINDS.items() if "name" in keys(need)} <= set(grants.OWNED)
     assert set(grants.FREE["egress"].split()) == set(components.endpoints(components.PORTS))
 

@@ -15,7 +15,7 @@ import yaml
 from ansible._internal._templating._engine import TemplateEngine
 from ansible.parsing.dataloader import DataLoader
 
-from freehold.compose import document, entries, keys, record, report
+from freehold.compose import document, extension, keys, record, report
 from freehold.compose.inventory import Inventory
 from freehold.compose.plan import make
 from freehold.errors import UserError
@@ -57,7 +57,7 @@ services:
 
 def _extended(entry: dict[str, Any]) -> dict[str, Any]:
     """Return a file whose `x-freehold` has the keys of an entry."""
-    given = {key: value for key, value in entry.items() if key in (*entries.REPLACING, *entries.COMBINED)}
+    given = {key: value for key, value in entry.items() if key in (*extension.REPLACING, *extension.COMBINED)}
     given |= {"name": "shop-web", "skip": "false", "secrets": ["key"], "pre_deploy_secrets": ["key"]}
     given["needs"] = {
         kind: need | {"name": "shop-web"} for kind, need in given.get("needs", {}).items() if "name" in need
@@ -71,7 +71,7 @@ FILES = {"plain": PLAIN, **{one["name"]: _extended(one) for one in ENTRIES if on
 
 def test_every_key_is_tried() -> None:
     tried = [key_of(place[2:]) for content in FILES.values() for place in places(content) if place[1:2] == ("web",)]
-    for key in (*keys.MAPPED.split(), *(f"x-freehold.{one}" for one in (*entries.REPLACING, *entries.COMBINED))):
+    for key in (*keys.MAPPED.split(), *(f"x-freehold.{one}" for one in (*extension.REPLACING, *extension.COMBINED))):
         assert any(f"{one}.".startswith(f"{key}.") for one in tried), key
 
 

@@ -5,10 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from freehold.compose.service import Service
-from freehold.compose.stores import Store
+from freehold.compose.project import Store
+from freehold.compose.service import HOST, Service
 
-HOST = re.compile(r"(.*?)(?:HOST(?:NAME)?|SERVER|ADDR(?:ESS)?|ENDPOINT|UPSTREAM)", re.IGNORECASE)
 URL = re.compile(
     r"(?P<scheme>[\w+:]+)://(?P<login>\S*@)?(?P<host>[\w.-]+)(?::\d*)?(?:/(?P<path>[^?\s;,]*))?(?:\?(?P<query>\S*))?"
 )
@@ -23,17 +22,6 @@ PREFIXES = {"postgres": "PG|(POSTGRES(QL)?|PG|DB|DATABASE)_", "valkey": "(REDIS|
 URL_VARIABLES = {"postgres": "DATABASE_URL", "valkey": "REDIS_URL", "rabbitmq": "AMQP_URL"}
 
 
-def mentions(name: str, value: str, other: Service) -> bool:
-    """Return whether a variable or a command has the address of another service."""
-    if re.search("ALLOWED|ORIGIN|NO_PROXY|IMAGE", name.upper()):
-        return False
-    if value in other.hosts:
-        return bool(HOST.fullmatch(name))
-    host = f"(?:{'|'.join(map(re.escape, other.hosts))})"
-    before = r"://(?:[^\s/]*@)?|(?i:host|server)=|--host |-h "
-    return bool(re.search(rf"(?:{before}){host}(?![\w.-]|[^\s/]*@)|(?<![\w./-]){host}:\d+(?![\w.@])", value))
-
-
 def connect(service: Service, store: Store) -> None:
     """Replace the address and the login of a store in the variables of a service."""
     values, kind = service.environment, store.kind
@@ -43,7 +31,7 @@ def connect(service: Service, store: Store) -> None:
         if url and url["host"] in store.service.hosts and (new := _url(url, store)):
             values[name] = new
             prefixes.append(re.sub("(?i)UR[LI]$", "", name))
-        elif not mentions(name, value, store.service):
+        elif not store.service.is_named_in(name, value):
             continue
         elif host and kind != "rabbitmq" and re.fullmatch(r"[\w.-]+(:\d+)?", value):
             prefixes.append(host[1])

@@ -4,18 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from freehold.compose import connections, volumes
+from freehold.compose.legacy import connections, volumes
+from freehold.compose.project import Store
 from freehold.compose.service import ONLY_LOCAL, Service
 from freehold.compose.settings import COMMANDS
-from freehold.compose.stores import Store
 
-COMPLETED = "service_completed_successfully"
 NO_CALLS = "services cannot call each other by name"
 
 
 def attach(job: Service, applications: Sequence[Service]) -> None:
     """Make a service that others wait for the `pre_deploy` of those with its image."""
-    waiting = [one for one in applications if one.dependencies.get(job.key) == COMPLETED]
+    waiting = [one for one in applications if job.key in one.awaited]
     fitting = [one for one in waiting if (one.source, one.words("entrypoint")) == (job.source, job.words("entrypoint"))]
     job.outcome = "runs once"
     folders = volumes.folders(job)
@@ -50,7 +49,7 @@ def _commands(service: Service) -> dict[str, str]:
 def _places(service: Service, other: Service) -> list[str]:
     """Return the variables and commands that have the address of another service."""
     texts = service.environment | _commands(service)
-    return [name for name, text in texts.items() if connections.mentions(name, text, other)]
+    return [name for name, text in texts.items() if other.is_named_in(name, text)]
 
 
 def stores_of(service: Service, stores: Sequence[Store], services: Mapping[str, Service]) -> list[Store]:
@@ -85,7 +84,7 @@ def check_calls(service: Service, others: Sequence[Service], stores: Sequence[St
         for key, text in _commands(service).items():
             urls = connections.URL.finditer(text)
             has_url = any(url["host"] in store.service.hosts and url["scheme"] != "tcp" for url in urls)
-            if has_url or (store.kind == "rabbitmq" and connections.mentions(key, text, store.service)):
+            if has_url or (store.kind == "rabbitmq" and store.service.is_named_in(key, text)):
                 service.problems.append(
                     f"{key}: it has the address of {store.service.key}, which Freehold rewrites only in variables. "
                     f"Write `sh -c 'exec PROGRAM $${connections.URL_VARIABLES[store.kind]}'`."

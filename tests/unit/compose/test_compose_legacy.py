@@ -1,20 +1,23 @@
-"""What the services of a Compose file become, and what stops a deploy."""
+"""What the services of a project with the defaults of 0.1.0 become, and what stops its deploy."""
 
 from __future__ import annotations
 
 import re
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
-from freehold.compose import document, entries, keys, report
+from freehold.compose import document, extension, report
 from freehold.compose.inventory import Inventory
+from freehold.compose.legacy import entries, keys
 from freehold.compose.plan import Plan, make
+from freehold.compose.record import Owner
 from freehold.errors import UserError
 from tests import ROOT
 
-HOSTS = Inventory({"app": 2, "volumes": 1})
+HOSTS = Inventory({"app": 2, "volumes": 1}, owners=dict.fromkeys(("shop", "guestbook"), Owner()))
 STORES = "db: {image: 'postgres:17'}, cache: {image: redis}, mq: {image: rabbitmq}"
 WAITS = "depends_on: {job: {condition: service_completed_successfully}}"
 
@@ -165,7 +168,9 @@ def test_the_plan_says_what_a_volume_means(tmp_path: Path) -> None:
     text = report.text(planned(tmp_path, "volumes: ['aa:/a']", inventory=before))
     assert "is down during a deploy" in text
     assert "No service mounts the volume shop-old" in text
-    assert "Add `volumes: {hosts:" in report.text(planned(tmp_path, "volumes: ['aa:/a']", "", Inventory({"app": 2})))
+    assert "Add `volumes: {hosts:" in report.text(
+        planned(tmp_path, "volumes: ['aa:/a']", "", replace(HOSTS, groups={"app": 2}))
+    )
 
 
 def test_the_plan_shows_the_egress_that_a_service_gets(tmp_path: Path) -> None:
@@ -252,7 +257,7 @@ def test_the_next_deploy_knows_the_last_one(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("value", ["a", "~", "[[a]]", "{a: [b]}", "[{a: b}]", '"\'"'])
 def test_a_wrong_form_causes_no_traceback(tmp_path: Path, value: str) -> None:
-    own = [f"x-freehold: {{{key}: {value}}}" for key in entries.REPLACING + entries.COMBINED]
+    own = [f"x-freehold: {{{key}: {value}}}" for key in extension.REPLACING + extension.COMBINED]
     for web in own + [f"{key}: {value}" for key in (*keys.MAPPED.split(), "networks", "x-freehold") if "." not in key]:
         with suppress(UserError):
             report.text(planned(tmp_path, web, STORES))

@@ -1,0 +1,80 @@
+"""Find the services that end, and the order in which services start."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection
+
+from freehold.compose import known_images
+from freehold.compose.project import Project
+from freehold.compose.service import Service
+
+_WORD = r"(?<![a-z])({})(?![a-z])"
+ENDS = re.compile(
+    _WORD.format(
+        r"(db)?migrat(e|ions?|or)|init(db|ialize)?|setup|seed(er|s)?|bootstrap|collectstatic|pre-?start|prepare|"
+        r"provision|flyway|liquibase|alembic|chown|fixtures|create-?(buckets?|db|site)|configurator"
+    )
+)
+STAYS = re.compile(
+    _WORD.format(
+        r"\w*server?|\w*work(er)?|\w*beat|crond?|schedul\w+|consumer?|sidekiq|[gu]v?unicorn|uvicorn|start|watch|dev|"
+        r"sleep|tail|while|\w*daemon|\w*fpm|supervisord"
+    )
+)
+
+
+def find(project: Project, routed: Collection[Service]) -> None:
+    """Give `kind: job` to the services that end. Ask where only a name or a command suggests it."""
+    awaited = {key for one in project.applications for key in one.awaited}
+    for one in project.applications:
+        if kind := one.extension.text("kind"):
+            is_job = kind == "job"
+        else:
+            is_job = one.key in awaited or (one not in routed and not _serves(one, project) and _ends(one))
+        if is_job:
+            one.entry = {key: value for key, value in one.entry.items() if key not in ("port", "health")}
+            one.entry["kind"] = "job"
+
+
+def _serves(service: Service, project: Project) -> bool:
+    is_checked = any(one.dependencies.get(service.key) == "service_healthy" for one in project.applications)
+    has_ports = any(service.fields.values.get(key) for key in ("ports", "expose")) or "port" in service.entry
+    return is_checked or has_ports or (bool(known_images.store_port(service)) and not ENDS.search(service.key))
+
+
+def _ends(service: Service) -> bool:
+    condition = service.fields.below("deploy").below("restart_policy").text("condition")
+    restart = condition or service.fields.text("restart")
+    # Of `migrate && serve`, the last command counts.
+    last = re.split(r"&&|;|\n", " ".join(service.words("entrypoint") + service.words("command")).strip("; \n"))[-1]
+    text = f"{service.key} {last}".lower()
+    is_named, is_never_restarted = ENDS.search(text), restart in ("no", "none", "false")
+    if restart in ("always", "unless-stopped", "any") or (STAYS.search(text) and not ENDS.search(service.key)):
+        return False
+    if not is_named and not is_never_restarted:
+        return False
+    if not (is_named and restart) and not service.previous:
+        service.questions.append(
+            f"Run {service.key} once for each deploy, as a job? If it does not end, give it `restart: always`."
+        )
+    return not service.previous or service.previous.get("kind") == "job" or bool(is_named and restart)
+
+
+def after(service: Service, project: Project) -> list[str]:
+    """Return the services that must be ready first, or as jobs must have ended."""
+    found = [one for one in project.applications if one.key in service.dependencies and one is not service]
+    if not service.is_job:
+        # Compose starts them together, and the program waits or fails until the job has prepared its data.
+        alike = [one for one in project.applications if one.is_job and one.source == service.source]
+        found += [one for one in alike if not _reaches(one, service, project)]
+    return list(dict.fromkeys(one.name for one in found))
+
+
+def _reaches(job: Service, service: Service, project: Project) -> bool:
+    """Return whether a job depends on a service that is no job. Waiting for such a job could close a circle."""
+    reached, active = [job], project.active
+    for one in reached:
+        reached += [active[key] for key in one.dependencies if key in active and active[key] not in reached]
+    others = [one for one in reached if not one.is_job]
+    return any(one.source == service.source or one.dependencies for one in others)

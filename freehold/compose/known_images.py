@@ -1,0 +1,60 @@
+"""What the plan knows of common images by their names, since it does not pull them."""
+
+from __future__ import annotations
+
+import re
+
+from freehold.compose.service import Service
+
+# Servers that only other services should reach, with the port on which they do.
+STORES = {
+    r"postgres(ql)?|postgis|pgvector|pgvecto-rs|timescaledb(-ha)?|paradedb|pgautoupgrade|pgbouncer": 5432,
+    r"mysql(-server)?|mariadb|percona(-server)?": 3306,
+    r"redis(-stack(-server)?)?|valkey|keydb|dragonfly": 6379,
+    r"mongo(db)?(-community-server)?|ferretdb": 27017,
+    r"(elastic|open)search": 9200,
+    r"clickhouse(-server)?": 8123,
+    r"(cp-)?kafka|redpanda": 9092,
+    r"(cp-)?zookeeper": 2181,
+    "rabbitmq": 5672,
+    "memcached": 11211,
+    "meilisearch": 7700,
+    "typesense": 8108,
+    "qdrant": 6333,
+    "solr": 8983,
+    "nats": 4222,
+    "minio": 9000,
+    "influxdb": 8086,
+    "couchdb": 5984,
+    "cassandra": 9042,
+    "neo4j": 7687,
+    "etcd": 2379,
+}
+# Tools for developers and operators. Many have no login.
+TOOLS = (
+    r"adminer|phpmyadmin|pgadmin4?|pgweb|mongo-express|redis-?(commander|insight)|mailpit|mailhog|maildev|mailcatcher|"
+    r"smtp4dev|inbucket|flower|jaeger|all-in-one|kibana|prometheus|dozzle|portainer(-ce)?|(kafka|temporal)-ui|"
+    r"selenium|standalone-chrom\w+|tika|gotenberg|ollama"
+)
+NEEDLESS = {
+    r"certbot|acme-companion|letsencrypt-nginx-proxy-companion|docker-gen": "the edge gets the certificates",
+    r"watchtower|diun|ouroboros": "`freehold deploy` updates the images",
+    r"autoheal": "the platform restarts replicas",
+    r"(docker-)?socket-proxy": "replicas get no Docker socket",
+}
+
+
+def store_port(service: Service) -> int:
+    """Return the usual port of a store, or 0 for another service."""
+    return next((port for names, port in STORES.items() if re.fullmatch(names, service.program)), 0)
+
+
+def is_tool(service: Service) -> bool:
+    """Return whether a service is a tool next to the application."""
+    return any(re.fullmatch(TOOLS, name) for name in (service.program, service.key))
+
+
+def needless(service: Service) -> str:
+    """Return the outcome of a service whose work the platform does, or nothing."""
+    reasons = [reason for names, reason in NEEDLESS.items() if re.fullmatch(names, service.program)]
+    return f"left out, because {reasons[0]}" if reasons and service.may_be_replaced else ""

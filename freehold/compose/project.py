@@ -1,0 +1,52 @@
+"""The services of one Compose project, while the plan decides what becomes of them."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import Any
+
+from freehold.compose.inventory import Inventory
+from freehold.compose.service import Service
+
+STANDARD = "standard"
+SWITCH = f"`x-freehold: {{defaults: {STANDARD}}}` at the top of the file"
+TITLES = {"postgres": "PostgreSQL", "valkey": "Valkey", "rabbitmq": "RabbitMQ"}
+
+
+@dataclass(eq=False)
+class Store:
+    """A replaced service, the options of its need, and what the user must know before agreeing to that."""
+
+    service: Service
+    kind: str
+    options: dict[str, Any]
+    limits: str = ""
+    databases: set[str] = field(default_factory=set)
+
+
+@dataclass
+class Project:
+    """`applications` get an entry, and `stores` become needs. `problems` and `notes` are about no single service."""
+
+    name: str
+    services: list[Service]
+    inventory: Inventory
+    domain: str = ""
+    applications: list[Service] = field(default_factory=list)
+    stores: list[Store] = field(default_factory=list)
+    notes: list[str] = field(default_factory=list)
+    problems: list[str] = field(default_factory=list)
+
+    @property
+    def active(self) -> dict[str, Service]:
+        """Return the services that are neither left out nor replaced, by their names in the file."""
+        return {one.key: one for one in self.services if not one.outcome}
+
+    @property
+    def previous(self) -> list[dict[str, Any]]:
+        """Return the entries of the last deploy."""
+        return self.inventory.projects.get(self.name, [])
+
+    def had_need(self, kind: str, name: str) -> bool:
+        """Return whether the last deploy replaced a store."""
+        return any(one.get("needs", {}).get(kind, {}).get("name") == name for one in self.previous)

@@ -1,0 +1,82 @@
+"""Read where a bundled proxy sends requests. The edge replaces a proxy that does no more than that."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+from dataclasses import replace as changed
+
+from freehold.compose import files, labels, mounts, ports, proxy_files
+from freehold.compose.labels import Rule
+from freehold.compose.project import Project
+from freehold.compose.service import Service
+
+# These read the labels or variables of other containers through the Docker socket.
+DISCOVERING = r"traefik|caddy-docker-proxy|nginx-proxy"
+OTHERS = r"caddy|nginx(-unprivileged)?|openresty|haproxy|https-portal|swag"
+ADVICE = (
+    "Set `x-freehold: {skip: true}` on it, and `x-freehold: {port: NUMBER, routes: [{path: /}]}` on each service "
+    "behind it. Or let it serve plain HTTP on port 80, and remove its port 443"
+)
+
+
+@dataclass(frozen=True)
+class Proxied:
+    """Requests that a proxy would send to a service."""
+
+    service: Service
+    rule: Rule
+
+
+def replace(project: Project) -> list[Proxied]:
+    """Leave out the proxies that the edge replaces. Return their routes, and those for a proxy outside the file."""
+    found = [Proxied(one, rule) for one in project.active.values() for rule in labels.rules(one, project.services)]
+    for one in project.active.values():
+        program = next((name for name in (one.program, one.key) if re.fullmatch(f"{DISCOVERING}|{OTHERS}", name)), "")
+        if not program or not one.may_be_replaced or one.extension.values.get("routes"):
+            continue
+        has_socket = any(mount.source.endswith(".sock") for mount in mounts.of(one))
+        is_discovering = bool(re.fullmatch(DISCOVERING, program)) or has_socket
+        has_tls = any(port.number == 443 or port.outside == "443" for port in ports.published(one))
+        if not (is_discovering or has_tls):
+            continue
+        config = proxy_files.read(one, list(_texts(one)))
+        if not is_discovering and not config.has_tls and (program != "caddy" or config.is_plain):
+            continue
+        routes = [pair for host, rule in config.rules for pair in _behind(host, rule, project)]
+        is_routed = routes or found or any(other.extension.values.get("routes") for other in project.services)
+        if config.serves_files or not (is_routed or is_discovering):
+            does = "also serves files or PHP" if config.serves_files else "has no routing that Freehold can read"
+            one.problems.append(f"It terminates TLS, which the edge does, but it {does}. {ADVICE}.")
+            one.outcome = "a proxy"
+            continue
+        one.outcome = "replaced by the edge"
+        if routes and not project.previous:
+            one.notes.append("The edge takes over its routes and TLS, but not its other settings, such as headers.")
+        found += routes
+    return [one for one in found if not one.service.outcome]
+
+
+def _behind(host: str, rule: Rule, project: Project) -> list[Proxied]:
+    """Return the route to the service with a host name, if the project runs one."""
+    found = [one for one in project.active.values() if host in one.hosts]
+    return [Proxied(one, changed(rule, port=rule.port or 80)) for one in found[:1]]
+
+
+def _texts(service: Service) -> Iterator[str]:
+    """Yield the command of a proxy, and its mounted or built-in settings."""
+    yield " ".join(service.words("command"))
+    boundary = service.document.boundary
+    sources = [service.path(one.source) for one in mounts.of(service) if one.kind == "bind"]
+    build = service.fields.below("build")
+    if service.fields.values.get("build"):
+        sources.append((service.path(build.text("context")) / (build.text("dockerfile") or "Dockerfile")).parent)
+    paths = [file for one in sources if boundary.is_open(one) for file in (files.below(one) if one.is_dir() else [one])]
+    for file in (one.resolve() for one in paths if proxy_files.NAME.fullmatch(one.name) or one in sources):
+        if boundary.is_open(file) and file.is_file() and not files.is_too_large(file):
+            try:
+                yield files.text_of(file.read_bytes()) or ""
+            except PermissionError:  # such as the file in which it keeps its certificates
+                continue
+    yield from (files.text_of(one.content) or "" for one in files.of_configs(service))
