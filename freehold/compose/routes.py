@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from freehold.model.routes import wildcard_of
+
 
 def match(route: Mapping[str, Any]) -> tuple[str, str, bool, str, str]:
     """Return `host`, `path`, `exact`, `end` and `method` as the edge compares them."""
@@ -23,9 +25,11 @@ def takes(new: Mapping[str, Any], old: Mapping[str, Any], site: str) -> bool:
     if method and old_method and method != old_method:
         return False
     is_within = path == old_path or (not was_exact and _covers(old_path, path))
-    # A route with a host name comes before all that have none, however long their paths are.
-    if host and not old_host:
-        return host == site and (is_within or (not is_exact and _covers(path, old_path)))
+    # A route with a host name comes before wildcards and all that have none, however long their paths are. No wildcard
+    # includes the site's name.
+    if host and host != old_host:
+        is_served = old_host == ("" if host == site else wildcard_of(host))
+        return is_served and (is_within or (not is_exact and _covers(path, old_path)))
     return host == old_host and is_within and (path != old_path or _rank(new) >= _rank(old))
 
 

@@ -259,10 +259,13 @@ def access(port: Ports, ansible_port: int) -> list[Row]:
 
 
 def optional_access(port: Ports) -> list[Row]:
-    """Return the default of `topology_optional_access`. A row applies only if the variable in its `with` is set."""
+    """Return the default of `topology_optional_access`. A row applies only if a variable in its `with` is set."""
     rows = [
         ("haproxy_ban_after", _row("edge", "edge", [port["haproxy_peers"]], "bans")),
-        ("haproxy_acme", _row("edge", "edge", [port["public_certificate"]], "public certificate")),
+        (
+            "haproxy_acme or haproxy_acme_routes",
+            _row("edge", "edge", [port["public_certificate"]], "public certificate"),
+        ),
         ("haproxy_http3", _row("any", "edge", [port["https"]], "HTTP/3", protocol="udp")),
         ("topology_dns_zone", _row("any", "edge", [53], "name server")),
         ("topology_dns_zone", _row("any", "edge", [53], "name server", protocol="udp")),

@@ -8,7 +8,7 @@ from typing import Annotated, Any
 from urllib.parse import unquote_to_bytes, urlsplit
 
 from freehold.model import forms
-from freehold.model.routes import Route
+from freehold.model.routes import Route, is_wildcard
 from freehold.model.section import Section
 
 # What some servers read as a slash, or as parameters of a segment. The quantifier never backtracks.
@@ -31,8 +31,9 @@ class Target(Section, frozen=True):
     routes: tuple[Route, ...] = ()
 
     def backend(self, route: Route) -> str:
-        """Return the name of the backend that gets the requests of a route."""
-        return f"{self.name}_{int(route.timeout_ms)}_{int(route.retries)}" + "_retry_posts" * route.retry_posts
+        """Return the name of the backend that gets the requests of a route. HAProxy's rules read its parts."""
+        way = route.entrance.replace(".", "_") + "_standard" * route.is_standard + "_retry_posts" * route.retry_posts
+        return f"{self.name}_{int(route.timeout_ms)}_{int(route.retries)}{way}"
 
     def hidden(self, route: Route) -> str:
         """Return a regular expression for the metrics if the route includes them without naming them.
@@ -58,7 +59,8 @@ def routes(targets: Sequence[Target]) -> Rows:
     """Return each route: what it matches and the backend that gets the requests.
 
     HAProxy uses the first route that matches, so the most specific one comes first. Routes with a host name come before
-    those without, then longer paths, exact paths, routes with an `end` (longer ones first), and routes with a method.
+    those with a wildcard, and these before those without. Then come longer paths, exact paths, routes with an `end`
+    (longer ones first), and routes with a method.
     """
     found: Rows = [
         {
@@ -79,7 +81,8 @@ def routes(targets: Sequence[Target]) -> Rows:
     return sorted(
         found,
         key=lambda route: (
-            *(not route["host"], -len(route["path"]), not route["exact"], -len(route["end"]), not route["method"]),
+            *(not route["host"], is_wildcard(route["host"])),
+            *(-len(route["path"]), not route["exact"], -len(route["end"]), not route["method"]),
             *(route["host"], route["path"], route["end"]),
         ),
     )
@@ -89,29 +92,38 @@ def platform_first(ordered: Rows, urls: list[str], reserved: str = "") -> Rows:
     """Return the result of `routes` with the routes of the login and the operators' pages before those of services.
 
     Only routes for a host name that none of the platform's `urls` has stay before them. No service gets requests for
-    the host name `reserved`.
+    the host name `reserved`. A wildcard does not include these names: each route gets them as `except`.
     """
     names = {"", reserved, *((urlsplit(url).hostname or "").rstrip(".") for url in urls)}
     rest = {"platform": True, "host": reserved, "path": "/", "backend": "none"}
     rest |= dict.fromkeys(("service", "exact", "end", "method", "cache", "hidden"), "")
-    return sorted(
+    found = sorted(
         [*ordered, rest] if reserved else ordered,
         key=lambda route: (route["host"].rstrip(".") in names, not route["platform"]),
     )
+    return [route | {"except": sorted(names - {""}) if is_wildcard(route["host"]) else []} for route in found]
 
 
 def backends(targets: Sequence[Target]) -> Rows:
-    """Return one backend for each combination of service, timeout and retry policy, and one for its uploads.
+    """Return one backend for each combination of service, port, timeout and retry policy, and those for its uploads.
 
-    Only the first backend of a service runs health checks. The others use its results.
+    Only the first backend of a service runs health checks. The others use its results. A backend is `long` if it has
+    the uploads, WebSockets or gRPC of standard routes.
     """
     found: dict[str, dict[str, Any]] = {}
     for target in targets:
         checked_by = ""
         for route in target.routes:
             if (name := target.backend(route)) not in found:
+                # Its requests go to replicas, and most of them are short.
+                is_usual = target.kind == "web" and route.timeout_ms > 0 and not route.is_grpc
                 found[name] = {
                     "name": name,
+                    "entrance": route.entrance,
+                    "standard": route.is_standard,
+                    "grpc": route.is_grpc,
+                    "long": route.is_standard and not is_usual,
+                    "local": is_usual,
                     "service": target.name,
                     "group": target.hosts,
                     "health": target.health,
@@ -120,18 +132,37 @@ def backends(targets: Sequence[Target]) -> Rows:
                     "retry_posts": route.retry_posts,
                     "sticky": target.sticky,
                     "canary": target.kind == "web",
-                    # Its requests are short and go to replicas, so waiting means overload.
-                    "watched": target.kind == "web" and route.timeout_ms > 0,
+                    # Waiting means overload only if all requests are short (decision 65).
+                    "watched": is_usual and not route.is_standard,
                     "checked_by": checked_by,
                     "uploads": False,
                 }
                 checked_by = checked_by or name
+                if route.is_standard and is_usual:
+                    own = {"name": f"{name}_long", "long": True, "local": False, "retry_posts": False}
+                    found[f"{name}_long"] = found[name] | own | {"checked_by": checked_by}
+        strict = [route for route in target.routes if not route.is_standard]
         # Streams have so many places on each host that their uploads need no others.
-        if longest := max((int(route.timeout_ms) for route in target.routes), default=0):
+        if longest := max((int(route.timeout_ms) for route in strict), default=0):
             name = f"{target.name}_uploads"
             own = {"name": name, "timeout_ms": longest, "retries": 1, "retry_posts": False, "uploads": True}
-            found[name] = found[checked_by] | own | {"checked_by": checked_by, "watched": False}
+            own |= {"entrance": "", "ports": sorted({route.port for route in strict if route.port})}
+            own |= {"checked_by": checked_by, "watched": False, "local": False}
+            found[name] = found[target.backend(strict[0])] | own
     return list(found.values())
+
+
+def entrances(target: Target) -> Rows:
+    """Return the backends of a service in the host proxy. The first is its own, which checks the replicas."""
+    return [
+        {
+            "suffix": suffix,
+            "port": route.port,
+            "grpc": route.is_grpc,
+            "standard": any(one.is_standard for one in target.routes if one.entrance == suffix),
+        }
+        for suffix, route in {one.entrance: one for one in (Route(), *target.routes)}.items()
+    ]
 
 
 def longest_request_ms(found: Rows, stream_ms: int) -> int:

@@ -279,6 +279,8 @@ def _file_problems(service: Service, place: Place) -> Iterator[str]:
 
 
 def _route_option_problems(service: Service, place: Place) -> Iterator[str]:
+    if place.key == "routes" and service.running_task and any(one.entrance for one in service.routes):
+        yield f"`port` and `protocol` of {place} have no effect with `kind: task`: remove them"
     if place.key == "limits" and service.limits and not service.routes:
         yield f"{place} have no effect without `routes`: remove them"
     if place.key == "waf" and service.waf and service.waf.mode != "off" and not service.routes:
@@ -306,6 +308,6 @@ _CHECKS = {
     "schedules": _schedule_problems,
     "volumes": _volume_problems,
     "files": _file_problems,
-    **dict.fromkeys(("limits", "waf"), _route_option_problems),
+    **dict.fromkeys(("routes", "limits", "waf"), _route_option_problems),
     "publish": _publish_problems,
 }

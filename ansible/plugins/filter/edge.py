@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from freehold.model import edge, publish
+from freehold.model import edge, public_names, publish
 from freehold.model.section import Place, Problem, keys, parse
 from freehold.model.services import problems_about, read_only
 
@@ -25,6 +25,11 @@ def edge_routes(services: Entries) -> edge.Rows:
 def edge_backends(services: Entries) -> edge.Rows:
     """Return the backends for their routes."""
     return edge.backends(_targets(services, []))
+
+
+def entrances(service: Mapping[str, Any]) -> edge.Rows:
+    """Return the backends of an item of `topology_services` in the host proxy."""
+    return edge.entrances(*_targets([service], []))
 
 
 def edge_refusals(services: Entries, groups: Mapping[str, object], connect_ms: int) -> list[str]:
@@ -81,6 +86,6 @@ class FilterModule:
         """Return them by name."""
         filters = (
             *(edge_routes, edge_backends, edge_refusals, uses_cache, cache_problems, edge_limits, wafs, edge_tcp),
-            *(edge.platform_first, edge.longest_request_ms, edge.edge_redirects),
+            *(entrances, edge.platform_first, edge.longest_request_ms, edge.edge_redirects, public_names.acme_names),
         )
         return {one.__name__: one for one in filters}

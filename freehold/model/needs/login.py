@@ -9,6 +9,7 @@ from urllib.parse import urlsplit
 from freehold.model import forms
 from freehold.model.need import Consumer, OwnNeed, Platform, Shared
 from freehold.model.passwords import needs_password
+from freehold.model.routes import is_wildcard
 
 _CALLBACKS = forms.list_of(
     forms.text(r"(https://[^/*\s]+)?/[^*\s]*", ""), "a list of paths or of addresses with https://, without wildcards"
@@ -26,12 +27,13 @@ class Login(OwnNeed, frozen=True):
     removed_by = ("keycloak", "identity")
 
     callbacks: Annotated[tuple[str, ...], _CALLBACKS] | None = None
-    """Paths, or addresses with `https://`, to which a browser may return. A path applies to each `host` of the routes.
-    The default is `login/callback` below the first route."""
+    """Paths, or addresses with `https://`, to which a browser may return. A path applies to each `host` of the routes
+    that is no wildcard. The default is `login/callback` below the first route."""
 
     def _addresses(self, service: Consumer, url: str) -> list[str]:
         """Return where a browser may return to after a login."""
-        sites = [f"https://{host.lower()}" if host else url for host, _ in service.routes] or [url]
+        hosts = [host for host, _ in service.routes if not is_wildcard(host)]
+        sites = [f"https://{host.lower()}" if host else url for host in hosts] or [url]
         usual = [f"{path.rstrip('/')}/login/callback" for _, path in service.routes[:1]]
         paths = usual if self.callbacks is None else self.callbacks
         return [site + path if path.startswith("/") else path for path in paths for site in sites]

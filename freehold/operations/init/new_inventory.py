@@ -142,10 +142,12 @@ def variables(
     found["keycloak_sign_up"] = wishes.sample_shop
     if wishes.claim:
         found["keepalived_claim"] = wishes.claim
+    # An authority cannot reach a private address.
+    is_public = not (has_vip and is_private(IPv4Network(wishes.vip)))
     if wishes.domain:
         found["topology_url"] = f"https://{wishes.domain}"
-        # An authority cannot reach a private address.
-        found["haproxy_acme"] = not (has_vip and is_private(IPv4Network(wishes.vip)))
+        found["haproxy_acme"] = is_public
+    found["haproxy_acme_routes"] = is_public
     found["topology_tier_networks"] = "{{ topology_own_addresses }}"
     facts = [report["ansible_facts"]["ansible_dns"].get("nameservers", []) for report in reports]
     if any(server.startswith("127.") for its in facts for server in its):

@@ -4,12 +4,15 @@
 haproxy_certificate: ""
 # Or one that the edge hosts order, share and renew themselves.
 haproxy_acme: false
+# The same for the host names of routes, each as soon as it leads to the edge.
+haproxy_acme_routes: false
 haproxy_acme_directory: https://acme-v02.api.letsencrypt.org/directory
 haproxy_acme_names: >-
-  {{ [topology_url, topology_operators_url] | map('urlsplit', 'hostname') | unique
-     + topology_services | map(attribute='routes') | flatten
-     | selectattr('host', 'defined') | map(attribute='host') | select | list
-     + (haproxy_redirects | freehold.platform.edge_redirects).targets | list }}
+  {{ (topology_services | map(attribute='routes') | flatten
+      | selectattr('host', 'defined') | map(attribute='host') | select | list
+      + (haproxy_redirects | freehold.platform.edge_redirects).targets | list)
+     | freehold.platform.acme_names([topology_url, topology_operators_url],
+                                    acme=haproxy_acme, routes=haproxy_acme_routes, dns=haproxy_acme_dns) }}
 haproxy_acme_account_secret: ""
 # With a DNS provider, the names can be wildcards, and port 80 can stay closed.
 haproxy_acme_dns: ""

@@ -15,6 +15,12 @@ argument_specs:
           By setting this, you agree to the terms of the authority.
         type: bool
         default: false
+      haproxy_acme_routes:
+        description: >-
+          The C(host) of each route gets a public certificate, also without C(haproxy_acme). A name that does not lead
+          to the edge yet does not hold up the others. It has no effect with C(haproxy_certificate).
+        type: bool
+        default: false
       haproxy_acme_directory:
         description: Address of the authority's ACME directory. The default is that of Let's Encrypt.
         type: str
@@ -26,10 +32,11 @@ argument_specs:
         type: list
         elements: str
         default: >-
-          {{ [topology_url, topology_operators_url] | map('urlsplit', 'hostname') | unique
-             + topology_services | map(attribute='routes') | flatten
-             | selectattr('host', 'defined') | map(attribute='host') | select | list
-             + (haproxy_redirects | freehold.platform.edge_redirects).targets | list }}
+          {{ (topology_services | map(attribute='routes') | flatten
+              | selectattr('host', 'defined') | map(attribute='host') | select | list
+              + (haproxy_redirects | freehold.platform.edge_redirects).targets | list)
+             | freehold.platform.acme_names([topology_url, topology_operators_url],
+                                            acme=haproxy_acme, routes=haproxy_acme_routes, dns=haproxy_acme_dns) }}
       haproxy_acme_account_secret:
         description: Secret from which the key of the account at the authority is derived.
         type: str

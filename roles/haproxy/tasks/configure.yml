@@ -12,7 +12,7 @@
 
 - name: Configure HAProxy
   freehold.platform.config_files:
-    directories: "{{ __haproxy_acme_dirs if haproxy_acme | bool else [] }}"
+    directories: "{{ __haproxy_acme_dirs if __haproxy_acme else [] }}"
     files: "{{ __haproxy_files }}"
     absent: "{{ __haproxy_absent | default([]) }}"
     purge: [/etc/haproxy/problems]

@@ -22,7 +22,7 @@
 - name: Configure the public certificate
   freehold.platform.config_files:
     files: >-
-      {{ (__haproxy_acme_files if haproxy_acme | bool else [])
+      {{ (__haproxy_acme_files if __haproxy_acme else [])
          + (__haproxy_dns_files if __haproxy_dns_provider else []) }}
     absent: "{{ __haproxy_acme_absent }}"
   register: __haproxy_acme_written
@@ -32,4 +32,4 @@
   freehold.platform.units:
     names: [public-certificate]
     state: "{{ 'restarted' if __haproxy_acme_written is changed else 'started' }}"
-  when: haproxy_acme | bool and not (ansible_check_mode and __haproxy_acme_written is changed)
+  when: __haproxy_acme and not (ansible_check_mode and __haproxy_acme_written is changed)

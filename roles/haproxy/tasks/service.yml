@@ -12,7 +12,7 @@
 # After the reload, because HAProxy answers the authority's challenges.
 - name: Run the agent for the public certificate, or remove it
   ansible.builtin.include_tasks: public_certificate.yml
-  when: haproxy_acme | bool or __haproxy_acme_signs | intersect(__haproxy_written.changed_files) | length > 0
+  when: __haproxy_acme or __haproxy_acme_signs | intersect(__haproxy_written.changed_files) | length > 0
 
 - name: Reset the shares that an interrupted deploy left
   ansible.builtin.import_tasks: equal.yml

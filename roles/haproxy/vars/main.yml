@@ -5,12 +5,16 @@ __haproxy_dns_packages: [acme.sh, bind9-dnsutils, curl]
 __haproxy_socket: /run/haproxy/admin.sock
 __haproxy_certificate: >-
   {{ '/etc/haproxy/site.pem' if haproxy_certificate else topology_pki_dir ~ '/haproxy.pem' }}
+# Whether the edge hosts order a certificate.
+__haproxy_acme: >-
+  {{ haproxy_acme | bool
+     or (haproxy_acme_routes | bool and not haproxy_certificate and haproxy_acme_names | length > 0) }}
 # The agent keeps the public certificate here. HAProxy presents the one in `served` to clients that ask for its names,
 # and its own to all others.
 __haproxy_acme_dir: /var/lib/public-certificate
 __haproxy_acme_served: "{{ __haproxy_acme_dir }}/served"
 __haproxy_for_users: >-
-  crt {{ __haproxy_certificate }}{{ ' crt ' ~ __haproxy_acme_served if haproxy_acme | bool else '' }}
+  crt {{ __haproxy_certificate }}{{ ' crt ' ~ __haproxy_acme_served if __haproxy_acme else '' }}
 __haproxy_acme_config: /etc/haproxy/public-certificate.json
 __haproxy_acme_program: /usr/local/lib/freehold/public-certificate
 __haproxy_acme_metrics: /var/lib/prometheus/node-exporter/public-certificate.prom
@@ -19,7 +23,7 @@ __haproxy_acme_unit: /etc/systemd/system/public-certificate.service
 __haproxy_acme_check: /etc/systemd/system/host-certificates.service.d/public-certificate.conf
 __haproxy_dns_provider: >-
   {{ haproxy_acme_dns | trim | lower | regex_replace('^dns_', '') | regex_replace('^hetzner$', 'hetznercloud')
-     if haproxy_acme | bool else '' }}
+     if __haproxy_acme else '' }}
 __haproxy_dns_settings: /etc/haproxy/dns-provider.env
 # An authority asks any edge host. So all of them have the same account, and each can answer for the others.
 __haproxy_acme_account: "{{ haproxy_acme_account_secret | freehold.platform.acme_account }}"
@@ -32,7 +36,7 @@ __haproxy_checked_hosts: >-
   {{ (__haproxy_backends | map(attribute='group') + topology_tcp.entries | map(attribute='hosts'))
      | map('extract', groups) | flatten | unique | sort }}
 # After a reload, the old process has this long to finish its requests.
-__haproxy_old_process_seconds: 60
+__haproxy_old_process_seconds: "{{ 900 if __haproxy_has_standard else 60 }}"
 # Open connections of each kind. Port 80 only redirects, so it gets a quarter.
 __haproxy_connections:
   users: "{{ haproxy_max_connections | int }}"
@@ -53,6 +57,9 @@ __haproxy_stream_timeout_ms: 60000
 # Maximum number of streams on a host, and of requests whose waiting time is watched. Many of them do not mean that a
 # host is slow.
 __haproxy_streams_per_host: 2000
+# On standard routes, a host is dead if it acknowledges nothing for this long. The kernel also counts the time in which a
+# replica reads nothing of a large body, so backends that are `long` wait longer.
+__haproxy_standard_silence_ms: {usual: 5000, long: 60000}
 
 # A backend may make this many useless retries at once, and gets one back after `cost_ms`.
 __haproxy_retry_budget: {retries: 30, cost_ms: 300}
@@ -76,6 +83,8 @@ __haproxy_canary_shares: "{{ haproxy_canary_percents }}"
 __haproxy_services: "{{ topology_services | selectattr('kind', 'equalto', 'web') + topology_host_services }}"
 __haproxy_routes: "{{ __haproxy_services | freehold.platform.edge_routes }}"
 __haproxy_backends: "{{ __haproxy_services | freehold.platform.edge_backends }}"
+__haproxy_has_standard: "{{ __haproxy_backends | selectattr('standard') | length > 0 }}"
+__haproxy_has_grpc: "{{ __haproxy_backends | selectattr('grpc') | length > 0 }}"
 __haproxy_bans: "{{ haproxy_ban_after | int > 0 }}"
 __haproxy_is_checked: "{{ topology_dns_zone | length > 0 or topology_trusted_proxies | length > 0 }}"
 __haproxy_peers_port: "{{ topology_ports.haproxy_peers | default(8407) }}"
@@ -175,6 +184,7 @@ __haproxy_acme_settings:
   # Let's Encrypt allows five failed validations an hour, and pauses a name after long runs of more than one a day.
   retry_seconds: [120, 600, 1800, 3600, 10800]
   unchecked_seconds: 86400
+  partial: "{{ haproxy_acme_routes | bool }}"
 __haproxy_acme_files:
   - {agent: public_certificate.program, dest: "{{ __haproxy_acme_program }}", mode: "0755"}
   - {content: "{{ __haproxy_acme_settings | to_nice_json }}\n", dest: "{{ __haproxy_acme_config }}"}
@@ -197,7 +207,7 @@ __haproxy_acme_obsolete:
 __haproxy_acme_signs: ["{{ __haproxy_acme_config }}", /etc/haproxy/dehydrated]
 __haproxy_acme_absent: >-
   {{ __haproxy_acme_obsolete + ([] if __haproxy_dns_provider else [__haproxy_dns_settings])
-     + ([] if haproxy_acme | bool
+     + ([] if __haproxy_acme
         else [__haproxy_acme_unit, __haproxy_acme_check, __haproxy_acme_metrics]) }}
 __haproxy_dns_providers: >-
   {{ (__haproxy_dns_found.files | map(attribute='path') | map('regex_replace', '^.*/dns_|[.]sh$', '')
@@ -248,7 +258,7 @@ __haproxy_rules:
     msg: >-
       haproxy_certificate must be a PEM file on the controller, with private key, certificate and chain
       ({{ haproxy_certificate }} is not a file). Leave it empty to use a certificate of the internal CA.
-  - that: not (haproxy_acme | bool and haproxy_certificate)
+  - that: not (__haproxy_acme and haproxy_certificate)
     msg: >-
       haproxy_acme and haproxy_certificate are both set. Choose one: haproxy_acme requests a certificate,
       haproxy_certificate is your own.
@@ -258,7 +268,9 @@ __haproxy_rules:
     msg: "Published ports: choose another port than {{ __haproxy_used_ports | join(', ') }}, which is in use."
   - that: __haproxy_redirects.problems | length == 0
     msg: "haproxy_redirects: {{ __haproxy_redirects.problems | join('. ') }}."
-  - that: __haproxy_dns_provider is match('[a-z0-9_]*$') and (haproxy_acme | bool or not haproxy_acme_dns)
+  - that: >-
+      __haproxy_dns_provider is match('[a-z0-9_]*$')
+      and (__haproxy_acme or haproxy_acme_routes | bool or not haproxy_acme_dns)
     msg: >-
       haproxy_acme_dns must be a provider of acme.sh such as hetzner (it is {{ haproxy_acme_dns }}), and haproxy_acme
       must be true.
@@ -266,15 +278,15 @@ __haproxy_rules:
       haproxy_acme_dns_settings | map('string') | reject('match', '[A-Za-z_][A-Za-z0-9_]*$') | length == 0
       and haproxy_acme_dns_settings.values() | map('string') | map('trim') | select('search', '[\t\n\r]') | length == 0
     msg: haproxy_acme_dns_settings must have names of environment variables, each with one line of text.
-  - that: not haproxy_acme | bool or __haproxy_bad_names | length == 0
+  - that: not __haproxy_acme or __haproxy_bad_names | length == 0
     msg: >-
       haproxy_acme: a public authority certifies only names in the public DNS, such as shop.example.com (not
       {{ __haproxy_bad_names | join(', ') }}). Set topology_url to https:// and such a name, or correct
       haproxy_acme_names. Names with * need haproxy_acme_dns.
-  - that: not haproxy_acme | bool or haproxy_acme_account_secret | length > 0
+  - that: not __haproxy_acme or haproxy_acme_account_secret | length > 0
     msg: >-
       haproxy_acme needs haproxy_acme_account_secret. `freehold secrets` prints a new one for your vault.
-  - that: not haproxy_acme | bool or haproxy_acme_directory is match('https://[^\s]+$')
+  - that: not __haproxy_acme or haproxy_acme_directory is match('https://[^\s]+$')
     msg: >-
       haproxy_acme_directory must be the https address of an ACME directory (it is '{{ haproxy_acme_directory }}').
   - that: haproxy_canary_percents | reject('in', range(1, 100)) | length == 0 and haproxy_canary_percents | length > 0

@@ -31,6 +31,11 @@ __host_proxy_is_registry: "{{ 'registry' in group_names }}"
 __host_proxy_services: >-
   {{ topology_services | selectattr('hosts', 'in', group_names) | sort(attribute='number') }}
 __host_proxy_web: "{{ __host_proxy_services | selectattr('kind', 'eq', 'web') }}"
+__host_proxy_entrances: "{{ __host_proxy_web | map('freehold.platform.entrances') | flatten }}"
+# Each request of a standard route has its own connection from an edge host. They must leave room for other routes.
+__host_proxy_standard_connections: >-
+  {{ host_proxy_max_connections | int * groups['edge'] | default([]) | length
+     if __host_proxy_entrances | selectattr('standard') | list else 0 }}
 __host_proxy_published: "{{ topology_tcp.entries | selectattr('hosts', 'in', group_names) }}"
 __host_proxy_published_backends: "{{ __host_proxy_published | map(attribute='backend') }}"
 __host_proxy_publishes_postgres: "{{ __host_proxy_published_backends | select('match', 'postgres-') | length > 0 }}"

@@ -87,8 +87,8 @@ topology_tcp: >-
 topology_all_access: >-
   {%- set rows = topology_access + topology_tcp.access -%}
   {%- for row in topology_optional_access
-        if lookup('ansible.builtin.vars', row.with, default='') | string | lower
-        not in ['', '0', 'false', 'no', 'off', 'none', '[]', '{}'] -%}
+        if query('ansible.builtin.vars', *row.with.split(' or '), default='') | map('string') | map('lower')
+        | reject('in', ['', '0', 'false', 'no', 'off', 'none', '[]', '{}']) | list -%}
   {%- set _ = rows.append(row) -%}
   {%- endfor -%}
   {{ rows }}

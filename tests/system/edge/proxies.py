@@ -6,7 +6,7 @@ import json
 import os
 import shutil
 import subprocess
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from http import HTTPStatus
@@ -45,6 +45,11 @@ OF_THREE = (
     ("app2", "host_proxy", "haproxy.cfg", "app2.cfg"),
     ("edge1", "edge_cache", "cache.vcl", "cache.vcl"),
     ("edge1", "edge_cache", "edge-cache.service", "edge-cache.service"),
+)
+OF_WAF = (("edge1", "waf", "nginx.conf", "nginx.conf"), ("edge1", "waf", "rules.conf", "rules.conf"))
+PACKAGES = (
+    *("haproxy", "openssl", "python3", "varnish", "varnish-modules", "nftables", "python3-grpcio"),
+    *("python3-websockets", "nginx", "libnginx-mod-http-modsecurity", "modsecurity-crs", "curl"),
 )
 
 
@@ -112,6 +117,10 @@ class Proxies:
         """Return the answers to requests that start some seconds after each other."""
         return [Answer(**one) for one in self._ask("send_all", requests, pause)]
 
+    def at_once(self, *calls: Sequence[object]) -> list[Any]:
+        """Return the results of clients of ordinary.py. A call is the name of one, and its arguments."""
+        return list(self._ask("at_once", calls))
+
     def tell(self, command: str, host: str = "") -> str:
         """Return what the edge answers to a command, or the proxy of a host."""
         return str(self._ask("tell", f"/run/host-proxy/{host}.sock" if host else "/run/haproxy/admin.sock", command))
@@ -141,6 +150,7 @@ def _render(folder: Path, variables: Mapping[str, Any], *, three_hosts: bool) ->
     for host, (address, networks) in THREE.items() if three_hosts else ():
         own = {"address": address, "topology_service_network_prefix": networks}
         inventory.hosts["app"]["hosts"][host] = inventory.hosts["app"]["hosts"].get(host, {}) | own
+    of_waf = OF_WAF if any("waf" in one for one in variables["services"]) else ()
     plays = [
         {
             "hosts": host,
@@ -157,7 +167,7 @@ def _render(folder: Path, variables: Mapping[str, Any], *, three_hosts: bool) ->
                 },
             ],
         }
-        for host, role, template, name in (*FILES, *(OF_THREE if three_hosts else OF_STORES))
+        for host, role, template, name in (*FILES, *of_waf, *(OF_THREE if three_hosts else OF_STORES))
     ]
     (folder / "play.yml").write_text(yaml.safe_dump(plays))
     assert run_playbook(str(folder / "play.yml"), inventory.write()) == (0, {})
@@ -176,15 +186,18 @@ def _plan(folder: Path, services: list[dict[str, Any]], *, three_hosts: bool) ->
     """Return what proxies_program.py starts."""
     problems = yaml.safe_load((ROOT / "roles/haproxy/vars/main.yml").read_text())["__haproxy_errors"]
     empty = ["canaries.map", "overloads.map", *(f"problems/{problem['status']}.json" for problem in problems)]
+    listeners = [
+        (kind, service["name"] + f":{port}" * (port != PORT), host, f"{THREE[host][1]}.{service['number']}.11", port)
+        for service in services
+        for host in (THREE if three_hosts else ["app1"])
+        for port, kind in {PORT: "http", **service.get("others", {})}.items()
+    ]
     plan = {
         "names": [f"{host}.freehold.internal" for host in ("edge1", "app1", "app2", "ops1", "ops2")],
         "empty_files": [f"/etc/haproxy/{name}" for name in empty],
         "echoes": [(name, "ops1", "127.0.0.1", port) for name, ports in PLATFORM.items() for port in ports]
-        + [
-            (service["name"], host, f"{THREE[host][1]}.{service['number']}.11", PORT)
-            for service in services
-            for host in (THREE if three_hosts else ["app1"])
-        ],
+        + [place for kind, *place in listeners if kind == "http"],
+        "others": [(kind, address, port) for kind, _, _, address, port in listeners if kind != "http"],
         "proxies": sorted((file.name for file in folder.glob("*.cfg")), key=lambda name: name == "edge.cfg"),
         "stores": {},
         "varnish": [],
@@ -201,22 +214,25 @@ def _plan(folder: Path, services: list[dict[str, Any]], *, three_hosts: bool) ->
 def running(
     folder: Path, services: list[dict[str, Any]], *, three_hosts: bool = False, **variables: object
 ) -> Iterator[Proxies]:
-    """Run the proxies of an inventory with these services and variables."""
+    """Run the proxies of an inventory with these services and variables.
+
+    A service's `others` has the kind of server for each further port: http, grpc or websockets.
+    """
     entries = [{"number": number, "image": "", "port": PORT, **one} for number, one in enumerate(services, 1)]
-    _render(folder, {"services": entries, **variables}, three_hosts=three_hosts)
+    listed = [{key: one[key] for key in one if key != "others"} for one in entries]
+    _render(folder, {"services": listed, **variables}, three_hosts=three_hosts)
     (folder / "plan.json").write_text(json.dumps(_plan(folder, entries, three_hosts=three_hosts)))
     for file in ("roles/host_proxy/files/hold.lua", "roles/haproxy/files/overload.lua"):
         shutil.copy(ROOT / file, folder)
-    for file in ("proxies_program.py", "replica.py"):
+    for file in ("proxies_program.py", "replica.py", "ordinary.py"):
         shutil.copy(Path(__file__).with_name(file), folder)
-    packages = ("haproxy", "openssl", "python3", "varnish", "varnish-modules")
-    image = images.derive("haproxy", images.install_script(*packages))
+    image = images.derive("haproxy", images.install_script(*PACKAGES))
     name = f"freehold-proxies-{os.getpid()}-{folder.name}"
     command = [
         *([] if os.geteuid() == 0 else ["sudo"]),
         *("env", f"CONTAINERS_CONF={paths.cache_folder() / 'containers.conf'}", "podman", "run", "--interactive"),
-        # HAProxy needs the capability for `transparent`.
-        *(f"--name={name}", "--network=none", "--cap-add=NET_RAW", f"--volume={folder}:/given:ro"),
+        # HAProxy needs the first capability for `transparent`, and nft the second.
+        *(f"--name={name}", "--network=none", "--cap-add=NET_RAW,NET_ADMIN", f"--volume={folder}:/given:ro"),
         *(f"--volume={artifacts.obtain(store)}:/opt/{store}:ro" for store in STORES),
         *cgroups.placing(Lab(lab_name())),
         *(image, "python3", "/given/proxies_program.py"),

@@ -1,7 +1,7 @@
 """Run the proxies from the files in /given, and send them the requests that arrive on standard input.
 
-This runs in a container that has only loopback. Varnish, VictoriaLogs and Jaeger are real. replica.py plays services,
-Keycloak, Grafana and oauth2-proxy.
+This runs in a container that has only loopback. Varnish, the WAF, VictoriaLogs and Jaeger are real. replica.py plays
+services, Keycloak, Grafana and oauth2-proxy.
 """
 
 from __future__ import annotations
@@ -20,12 +20,13 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
+import ordinary  # type: ignore[import-not-found]  # it is next to this file
 from replica import Replica, Server  # type: ignore[import-not-found]  # it is next to this file
 
 GIVEN, PKI, SOCKETS = Path("/given"), Path("/etc/freehold/pki"), Path("/var/lib/haproxy")
 FOLDERS = (
     *("/run/haproxy", "/run/host-proxy", "/etc/haproxy/problems", "/usr/local/lib/freehold"),
-    *(SOCKETS / "dev", SOCKETS / "cache"),
+    *(SOCKETS / "dev", SOCKETS / "cache", SOCKETS / "waf", "/run/waf", "/var/cache/waf"),
 )
 LOG: list[str] = []
 
@@ -65,6 +66,11 @@ def start() -> None:
     for name, host, address, port in plan["echoes"]:
         server = Server((address, port), type(name, (Replica,), {"name": name, "host": host}))
         threading.Thread(target=server.serve_forever, daemon=True).start()
+    for kind, address, port in plan["others"]:
+        ordinary.SERVERS[kind](address, port)
+    if (GIVEN / "nginx.conf").exists():
+        Path("/etc/freehold/waf").symlink_to(GIVEN)
+        subprocess.run(["nginx", "-c", GIVEN / "nginx.conf", "-g", "user www-data;"], check=True, stdout=sys.stderr)
     if plan["varnish"]:
         subprocess.Popen(plan["varnish"], stdout=sys.stderr)
     for name, options in plan["stores"].items():
@@ -120,6 +126,7 @@ def tell(path: str, command: str) -> str:
 
 if __name__ == "__main__":
     start()
+    commands: dict[str, Any] = {"send_all": send_all, "tell": tell, "log": LOG.copy, "at_once": ordinary.at_once}
     for line in sys.stdin:
         name, *arguments = json.loads(line)
-        print(json.dumps({"send_all": send_all, "tell": tell, "log": LOG.copy}[name](*arguments)), flush=True)  # type: ignore[operator]
+        print(json.dumps(commands[name](*arguments)), flush=True)

@@ -8,6 +8,9 @@
 | `X-Change: a b` | changes the responses with these tags. The tag of a response is the end of its path |
 | `X-Control: public` | sends this Cache-Control, and its changes if the cache asks and `X-No-Cursor` is missing |
 | `X-Cut: 1` | closes the connection in the middle of the body |
+| `X-Read-After: 5` | waits for some seconds before it reads the body |
+| `X-Events: 5` | answers with two events, some seconds apart |
+| `X-Send: 1000` | answers with this many bytes |
 """
 
 from __future__ import annotations
@@ -19,6 +22,7 @@ import time
 from collections import Counter, defaultdict
 from concurrent.futures import ThreadPoolExecutor
 
+MIB = 1 << 20
 # All replicas share these, as they would share a database.
 ARRIVALS: Counter[str] = Counter()
 CHANGES: list[list[str]] = []
@@ -55,9 +59,38 @@ class Replica(http.server.BaseHTTPRequestHandler):
             found |= {"Cache-Cursor": str(len(changes))} | ({"Cache-Purge": ", ".join(tags)} if tags else {})
         return found
 
+    def skip(self, count: int) -> int:
+        """Read some bytes without keeping them, and return how many arrived."""
+        return sum(len(self.rfile.read(min(MIB, count - done))) for done in range(0, count, MIB))
+
+    def read_body(self) -> int:
+        """Return the length of the body."""
+        time.sleep(float(self.wish("X-Read-After", "0")))
+        length = self.skip(int(self.headers.get("Content-Length") or 0))
+        while self.headers.get("Transfer-Encoding") == "chunked":
+            length += (chunk := self.skip(int(self.rfile.readline(), 16)))
+            self.rfile.readline()
+            if not chunk:
+                break
+        return length
+
+    def stream(self) -> None:
+        """Send events or many bytes, and close the connection."""
+        self.send_response(200)
+        self.send_header("Connection", "close")
+        self.end_headers()
+        for _ in range(0, int(self.wish("X-Send", "0")), MIB):
+            self.wfile.write(bytes(MIB))
+        for pause in (0, float(self.wish("X-Events", "0"))):
+            time.sleep(pause)
+            self.wfile.write(b"data: event\n\n")
+
     def answer(self) -> None:
         """Send the request as JSON."""
-        self.rfile.read(int(self.headers.get("Content-Length") or 0))
+        length = self.read_body()
+        if "X-Events" in self.headers or "X-Send" in self.headers:
+            self.stream()
+            return
         ARRIVALS[self.path] += 1
         if "X-Change" in self.headers:
             CHANGES.append(self.headers["X-Change"].split())
@@ -68,6 +101,7 @@ class Replica(http.server.BaseHTTPRequestHandler):
             "path": self.path,
             "headers": {name.lower(): ", ".join(self.headers.get_all(name, [])) for name in self.headers},
             "arrivals": ARRIVALS[self.path],
+            "bytes": length,
             "changes": len(CHANGES),
         }
         worker = f"{self.name} {self.host}"

@@ -4,8 +4,16 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.freehold.platform.plugins.filter.edge import edge_limits, edge_refusals, edge_tcp, wafs
+import pytest
+from ansible_collections.freehold.platform.plugins.filter.edge import (
+    edge_backends,
+    edge_limits,
+    edge_refusals,
+    edge_tcp,
+    wafs,
+)
 
+from freehold.compose.routes import takes
 from freehold.model.services import read_services, text_problems
 
 WEB: dict[str, Any] = {"name": "web", "image": "registry.example.com/web:1", "routes": [{}]}
@@ -54,3 +62,47 @@ def test_the_rules_for_routes_apply_to_all_that_the_edge_serves() -> None:
             "Check the routes of page."
         ),
     ]
+
+
+def test_explicit_keys_win_over_a_profile() -> None:
+    routes = [
+        {"profile": "Standard"},
+        {"profile": "standard", "timeout_ms": 900},
+        {"protocol": "grpc", "port": "90"},
+        {},
+    ]
+    assert [one["name"] for one in edge_backends([WEB | {"kind": "web", "routes": routes}])] == [
+        *("web_3600000_1_standard", "web_3600000_1_standard_long", "web_900_1_standard", "web_900_1_standard_long"),
+        *("web_3600000_1_90_grpc_standard", "web_2000_1", "web_uploads"),
+    ]
+
+
+@pytest.mark.parametrize(
+    ("more", "says"),
+    [
+        ({"routes": [{"host": "a.*.example.com"}]}, "such as shop.example.com or *.example.com"),
+        ({"routes": [{"host": "*"}]}, "such as shop.example.com or *.example.com"),
+        ({"routes": [{"port": 0}]}, "from 1 to 65535"),
+        ({"routes": [{"protocol": "grpc", "retry_posts": True}]}, "would break the streams"),
+        ({"routes": [{"protocol": "grpc", "profile": "strict"}]}, "would break the streams"),
+        ({"routes": [{"port": 9000}], "kind": "task"}, "no effect with `kind: task`"),
+    ],
+)
+def test_routes_that_cannot_work_are_refused(more: dict[str, Any], says: str) -> None:
+    (message,) = text_problems(WEB | more)
+    assert says in message
+
+
+@pytest.mark.parametrize(
+    ("new", "old", "is_taken"),
+    [
+        ("one.example.com", "*.example.com", True),
+        ("*.example.com", "*.Example.com", True),
+        ("*.example.com", "one.example.com", False),
+        ("*.example.com", "", False),
+        ("shop.example.com", "*.example.com", False),
+        ("a.b.example.com", "*.example.com", False),
+    ],
+)
+def test_a_name_takes_requests_from_its_wildcard(new: str, old: str, *, is_taken: bool) -> None:
+    assert takes({"host": new, "path": "/a"}, {"host": old, "path": "/"}, "shop.example.com") == is_taken

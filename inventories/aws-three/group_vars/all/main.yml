@@ -69,3 +69,6 @@ keycloak_own_audiences: true
 haproxy_prefer_local: true
 haproxy_max_wait_ms: 150
 haproxy_logged_per_second: 20
+
+# The `host` of each route gets a certificate from Let's Encrypt (docs/how-to/certificates-and-secrets.md).
+haproxy_acme_routes: true

@@ -13,8 +13,8 @@ groups:
       - record: service:request_seconds:mean
         expr: >-
           max by (service, instance, zone) (label_replace(
-          haproxy_backend_total_time_average_seconds{job="haproxy", proxy=~".+_[0-9]+_[0-9]+.*"},
-          "service", "$1", "proxy", "(.+)_[0-9]+_[0-9]+(_retry_posts)?"))
+          haproxy_backend_total_time_average_seconds{job="haproxy", proxy=~".+_[0-9]+_[0-9]+.*", proxy!~".+_long"},
+          "service", "$1", "proxy", "([^_]+)_.+"))
       # The container of a replica is a systemd unit of its host. So is Keycloak, which a role runs as a service.
       - record: service:cpu:rate2m
         expr: >-
@@ -29,7 +29,7 @@ groups:
       - record: service:replicas_up:count
         expr: >-
           sum by (service, instance, zone) (label_replace(
-          haproxy_server_status{job="host_proxy", proxy=~"service-.+", state="UP"},
+          haproxy_server_status{job="host_proxy", proxy=~"service-[^.]+", state="UP"},
           "service", "$1", "proxy", "service-(.+)"))
       # A host proxy has servers for more replicas than exist, so their number says nothing. The desired number is that
       # of the replicas that Prometheus scrapes, or one if a role runs the service. For other services it is unknown.

@@ -162,6 +162,38 @@ def test_a_name_that_does_not_answer_is_tried_once(world: World, edges: list[Edg
     assert authority.orders == 2
 
 
+def test_a_name_that_leads_elsewhere_holds_up_no_other(world: World, edges: list[Edge]) -> None:
+    authority, late, silent = Authority(world), f"late.{ZONE}", f"silent.{ZONE}"
+    world.dns("replace-rrset", ZONE, "late", "A", ELSEWHERE)
+    world.dns("replace-rrset", ZONE, "silent", "A", NOWHERE)
+    start(edges, authority, names=[late, NAME, silent], partial=True)
+    shared(edges)
+    let_all_check()
+    assert (authority.orders, list(edges[0].refused())) == (1, [late, silent])
+    world.dns("delete-rrset", ZONE, "late", "A")
+    shared(edges, name=late)
+    let_all_check()
+    assert (authority.orders, list(edges[0].refused())) == (2, [silent])
+
+
+def test_a_name_that_has_moved_away_prevents_no_renewal(world: World, edges: list[Edge]) -> None:
+    authority, moved = Authority(world, valid_seconds=60), f"moved.{ZONE}"
+    start(edges, authority, names=[NAME, moved], partial=True)
+    first = shared(edges)
+    world.dns("replace-rrset", ZONE, "moved", "A", NOWHERE)
+    shared(edges, other_than=first)
+    assert list(edges[0].refused()) == [moved]
+
+
+def test_a_name_that_only_the_authority_refuses_holds_up_no_other(world: World, edges: list[Edge]) -> None:
+    authority, hidden = Authority(world), "hidden.example.org"
+    with open("/etc/hosts", "a", encoding="ascii") as file:
+        print(HOSTS["edge1"], hidden, file=file)
+    start(edges, authority, names=[hidden, NAME], partial=True)
+    shared(edges)
+    assert (authority.issued, list(edges[0].refused())) == (1, [hidden])
+
+
 def test_all_hosts_pause_after_a_failure_until_a_restart(world: World, edges: list[Edge]) -> None:
     authority = Authority(world)
     start(edges, authority, PDNS | {"PDNS_Token": "wrong"}, dns_provider="pdns", retry_seconds=[1, 3600])

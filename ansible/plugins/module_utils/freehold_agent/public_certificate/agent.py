@@ -5,8 +5,9 @@ from __future__ import annotations
 import random
 import time
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 
-from . import names, orders, peers, store
+from . import choice, names, orders, peers, store
 from .certificates import Certificate
 from .names import Doubt
 from .peers import Failure, Report
@@ -46,15 +47,16 @@ class Agent:
     def check(self) -> bool:
         """Get a certificate if this host needs one. Return whether it gave way to another host."""
         reports = self._exchange()
-        if not self._is_due():
+        if not (self._is_due() or self._lacks_names()):
             self.failures = []
             return False
         if any(report.ordering for report in reports):
             return True
         doubts = [] if self._is_requested() else names.doubts(self.settings)
         reasons = "; ".join(doubt.reason for doubt in doubts)
-        self._log("names", reasons and f"The order waits until all names lead to the edge: {reasons}.")
-        if not self._may_order(reports, doubts):
+        waiting = "These names wait until they" if self.settings.partial else "The order waits until all names"
+        self._log("names", reasons and f"{waiting} lead to the edge: {reasons}.")
+        if not self._next_order(reports, doubts):
             return False
         # Each host announces its order before it asks again. So of two hosts, at least one sees the other.
         self.ordering = True
@@ -62,8 +64,8 @@ class Agent:
             reports = self._exchange()
             if any(report.ordering for report in reports):
                 return True
-            if self._is_due() and self._may_order(reports, doubts):
-                self._order(is_checked=not doubts)
+            if found := self._next_order(reports, doubts):
+                self._order(*found)
         finally:
             self.ordering = False
         return False
@@ -97,14 +99,29 @@ class Agent:
     def _is_due(self) -> bool:
         return not self.certificate or self.certificate.is_due(self.settings) or self._is_requested()
 
+    def _lacks_names(self) -> bool:
+        return not self.certificate or not self.certificate.names.issuperset(self.settings.names)
+
+    def _next_order(self, reports: list[Report], doubts: list[Doubt]) -> tuple[list[str], bool] | None:
+        """Return the names to order now, and whether they lead to the edge; None if it is no time for an order."""
+        lists = [self.settings.names] if self._is_due() else []
+        if self.settings.partial:
+            lists, doubts = choice.orders(self.settings, self.certificate, doubts, is_due=self._is_due())
+        if not lists or not self._may_order(reports, doubts):
+            return None
+        return lists[len(self._failures(reports)) % len(lists)], not doubts
+
+    def _failures(self, reports: list[Report]) -> list[Failure]:
+        """Return the failed orders of all hosts. Those before the start do not count, so a restart tries at once."""
+        theirs = [one for report in reports if report.request == self.settings.request for one in report.failures]
+        return [one for one in self.failures + theirs if one.at > self.started]
+
     def _may_order(self, reports: list[Report], doubts: list[Doubt]) -> bool:
         """Return whether the pause after the failed orders of all hosts is over."""
         settings, now = self.settings, time.monotonic()
         if len(reports) < len(settings.peers) and now < self.started + CHECKS_FOR_PEERS * settings.check_seconds:
             return False
-        theirs = [one for report in reports if report.request == settings.request for one in report.failures]
-        # Earlier failures do not count, so that a restart tries at once.
-        failures = [one for one in self.failures + theirs if one.at > self.started]
+        failures = self._failures(reports)
         if doubts:
             # This host may see other addresses than the authority does, so a doubt must not stop orders for good.
             if failures or any(doubt.is_certain for doubt in doubts):
@@ -117,10 +134,10 @@ class Agent:
         # The fault may be on the host that failed last, so the others come first.
         return now >= last.at + pause + (2 * settings.check_seconds if last in self.failures else 0)
 
-    def _order(self, *, is_checked: bool) -> None:
-        print(f"Ordering a certificate for {', '.join(self.settings.names)} from {self.settings.directory}.")
+    def _order(self, chosen: list[str], is_checked: bool) -> None:
+        print(f"Ordering a certificate for {', '.join(chosen)} from {self.settings.directory}.")
         try:
-            ordered = orders.order(self.settings)
+            ordered = orders.order(replace(self.settings, names=chosen))
             self._keep(ordered)
             if ordered.is_due(self.settings):
                 raise ValueError(f"{ordered} is already due. Check the clock of this host")
@@ -133,6 +150,8 @@ class Agent:
         self.certificate = certificate
         if not certificate.is_due(self.settings):
             (self.settings.folder / RENEW).unlink(missing_ok=True)
+            # The next order, for names that it still lacks, starts with all of them again.
+            self.failures = []
 
     def _install(self) -> None:
         """Give HAProxy the certificate. If that fails, the next check tries again, and the others still get it."""

@@ -70,11 +70,11 @@ class Certificate:
         return (
             left > 0,
             self.directory == settings.directory,
-            self.names == set(settings.names),
+            settings.partial or self.names == set(settings.names),
             left > min(RENEW_SECONDS, (end - start) / 2),
             0 if self.inherited else start,
         )
 
     def is_due(self, settings: Settings) -> bool:
-        """Return whether it expires soon, has other names, or is from another authority."""
+        """Return whether it expires soon, is from another authority, or has other names and must not be partial."""
         return not all(self.rank(settings)[:-1])

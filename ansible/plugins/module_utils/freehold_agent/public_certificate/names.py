@@ -18,6 +18,7 @@ SECONDS = 5
 class Doubt:
     """Why a name may not lead to the edge."""
 
+    name: str
     reason: str
     is_certain: bool
     """False if nothing answered. Behind NAT, a host may be unable to reach its own public address."""
@@ -35,13 +36,13 @@ def _doubt(name: str, thumbprint: str) -> Doubt | None:
     try:
         addresses = sorted({str(found[4][0]) for found in socket.getaddrinfo(name, 80, type=socket.SOCK_STREAM)})
     except (OSError, UnicodeError):
-        return Doubt(f"{name} has no address", is_certain=True)
+        return Doubt(name, f"{name} has no address", is_certain=True)
     answers = {address: _is_edge(address, name, thumbprint) for address in addresses}
     if others := [address for address, is_edge in answers.items() if is_edge is False]:
-        return Doubt(f"{name} leads to {', '.join(others)}, which is not this edge", is_certain=True)
+        return Doubt(name, f"{name} leads to {', '.join(others)}, which is not this edge", is_certain=True)
     # One answer is enough: with a DNS record for each host, that of a dead host stays.
     if not any(answers.values()):
-        return Doubt(f"{name} leads to {', '.join(addresses)}, where port 80 does not answer", is_certain=False)
+        return Doubt(name, f"{name} leads to {', '.join(addresses)}, where port 80 does not answer", is_certain=False)
     return None
 
 

@@ -31,6 +31,8 @@ class Settings:
     """The pause after the first failed order, after the second, and so on. The last one repeats."""
     unchecked_seconds: float
     """The pause between orders while the names do not seem to lead to the edge."""
+    partial: bool = False
+    """Whether a certificate may lack the names that cannot be proved."""
 
     @classmethod
     def read(cls, file: Path) -> Settings:

@@ -39,6 +39,7 @@ base_automatic_updates: daily
 base_ntp_servers: [time.example.com]
 firewall_new_connections_per_source: 200
 haproxy_acme: true
+haproxy_acme_routes: true
 haproxy_acme_dns: cf
 haproxy_acme_dns_settings: {CF_Token: fake-token}
 haproxy_ban_after: 200

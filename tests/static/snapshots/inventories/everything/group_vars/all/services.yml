@@ -74,6 +74,9 @@ own_services:
       - {host: web.example.com, path: /static/, cache: everybody}
       - {path: /web, method: POST, end: /pay, timeout_ms: 900, retries: 1, retry_posts: true}
       - {path: /web/about, exact: true}
+      - {host: "*.web.example.com", profile: standard}
+      - {host: web.example.com, path: /admin, port: 9000}
+      - {host: web.example.com, path: /web.Search/, port: 9090, protocol: grpc}
     limits:
       - {max: 600}
       - {path: /api, by: token, max: 10, seconds: 1}
