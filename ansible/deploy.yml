@@ -49,6 +49,10 @@
             msg: >-
               canary needs a service with `routes`, whose requests the edges can share out (service is
               `{{ service | default('') }}`). Name such a service, or leave canary out.
+          - that: not canary | default(false) | bool or __deploy_webs | selectattr('singleton') | length == 0
+            msg: >-
+              canary compares hosts, but {{ __deploy_webs | selectattr('singleton') | map(attribute='name') | join(', ') }}
+              runs on only one. Leave canary out.
           - that: not canary | default(false) | bool or __deploy_hosts | length > 1
             msg: >-
               canary needs at least two hosts, because it compares them. The service is deployed only to
@@ -136,6 +140,13 @@
         __service_pre_deploy_images: >-
           {{ __service_images | combine(dict(__service_deployed | product([__deploy_image]))) }}
 
+    # Only they find out whether the image runs.
+    - name: Find the hosts that run a singleton
+      ansible.builtin.group_by:
+        key: deploy_singletons
+      changed_when: false
+      when: __service_pulled.locked | length > 0
+
 - name: Let PgBouncer forget statements from before the migrations
   hosts: postgres
   strategy: freehold.platform.freehold
@@ -150,7 +161,9 @@
       ansible.builtin.include_role:
         name: pgbouncer
         tasks_from: reconnect.yml
-      when: topology_services | selectattr('name', 'in', service | split(',')) | selectattr('pre_deploy') | length > 0
+      vars:
+        __deploy_named: "{{ topology_services | selectattr('name', 'in', service | split(',')) }}"
+      when: (__deploy_named | selectattr('pre_deploy') + __deploy_named | selectattr('is_job', 'defined')) | length > 0
 
 - name: Take the canary host out of the load balancers
   hosts: deploy_canary_edges
@@ -253,7 +266,7 @@
       when: __deploy_reason | length > 0
 
 - name: Replace the image, one host at a time
-  hosts: deploy_targets
+  hosts: [deploy_singletons, deploy_targets]
   <<: *play
   serial: 1
   tasks:

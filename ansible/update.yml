@@ -135,6 +135,10 @@
     - name: Check again that every cluster of this host is healthy
       ansible.builtin.import_tasks: tasks/whole.yml
 
+    - name: Move the singletons to other hosts
+      ansible.builtin.include_role: {name: service, tasks_from: leave}
+      when: topology_services | selectattr('singleton') | selectattr('hosts', 'in', group_names) | length > 0
+
     - name: Check that no service depends on this host alone
       ansible.builtin.include_role: {name: haproxy, tasks_from: spare}
       when: not downtime | default(false) | bool

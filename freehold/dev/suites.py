@@ -24,7 +24,8 @@ SUITES = {
     # `watching` compares a second run with the lab's first.
     "platform": Suite("Monitoring, logins and deploys that fail", ("watching", "services")),
     "deploys": Suite(
-        "Ways to run a service", ("tutorial", "compose", "applications", "daily", "tasks", "access", "receipts")
+        "Ways to run a service",
+        ("tutorial", "compose", "calls", "applications", "daily", "tasks", "access", "receipts"),
     ),
     "service-data": Suite("What services store", ("needs", "valkey", "volumes")),
     "keys": Suite("Encryption for services", ("encryption", "encryption-rotation")),

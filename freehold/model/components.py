@@ -80,6 +80,7 @@ COMPONENTS = {
         {
             "host_proxy": 8443,
             "host_proxy_tcp": 8444,
+            "host_proxy_calls": 8445,
             "host_proxy_metrics": 8406,
             # For the programs on its own host.
             "postgres_read_write": 15432,
@@ -91,14 +92,19 @@ COMPONENTS = {
             "storage_out": 15490,
             "traces_out": 15418,
             "valkey_out": 15479,
+            "calls_out": 15400,
         },
         (Unit("host-proxy.service", Stop.LAST, "haproxy"),),
     ),
     "podman": Component(("app",), {}, (Unit("freehold-prune-images.timer", Stop.NEVER, "podman"),)),
     "service": Component(
         ("app",),
-        {"replicas": 9108},
-        (Unit("freehold-replicas.service", Stop.FIRST), Unit("svc-*@*.service", Stop.SERVICES, is_shown=False)),
+        {"replicas": 9108, "replica_checks": 9107},
+        (
+            Unit("freehold-replicas.service", Stop.FIRST),
+            Unit("freehold-singletons.service", Stop.FIRST),
+            Unit("svc-*@*.service", Stop.SERVICES, is_shown=False),
+        ),
     ),
     "etcd": Component(
         ("etcd",), {"etcd_client": 2379, "etcd_peer": 2380}, (Unit("etcd.service", Stop.LAST, "etcd-server"),)
@@ -261,6 +267,7 @@ def access(port: Ports, ansible_port: int) -> list[Row]:
 def optional_access(port: Ports) -> list[Row]:
     """Return the default of `topology_optional_access`. A row applies only if a variable in its `with` is set."""
     rows = [
+        ("topology_calls", _row("app", "app", [port["host_proxy"], port["host_proxy_calls"]], "calls of services")),
         ("haproxy_ban_after", _row("edge", "edge", [port["haproxy_peers"]], "bans")),
         (
             "haproxy_acme or haproxy_acme_routes",

@@ -9,6 +9,7 @@ from typing import Annotated, Self
 from msgspec.structs import replace
 
 from freehold.model import egress, forms, tasks
+from freehold.model.calls import CALLS, HOST_NAME
 from freehold.model.container import Container
 from freehold.model.credentials import placeholder_problems
 from freehold.model.files import file_problems
@@ -28,6 +29,7 @@ from freehold.model.volumes import GROUP, VOLUMES, WRITABLE, mounts, taken_twice
 from freehold.model.waf import Waf, read_waf
 
 MIN_HANG_SECONDS = 20
+JOB_SECONDS = 3600
 # Podman reads NAME=value from each line of a file, and skips comments.
 SETTING = r"[^\s\0=#][^\s\0=]*"
 # Printable ASCII without what ends a word in HAProxy's configuration: space, quotes, backslash and #.
@@ -35,20 +37,21 @@ _PROXY_WORD = r"[!$%&(-\[\]-~]*"
 _PUBLISH = Reader(Publish.read, lambda: json_schema(Publish))
 _WAF = Reader(read_waf, lambda: json_schema(Waf) | {"type": ["object", "string", "boolean"]})
 _LIMITS = Reader(read_limits, lambda: {"type": ["object", "array"], "items": json_schema(Limit)})
-_HOST_NAMES = forms.list_of(forms.text(r"(?!localhost$)[A-Za-z0-9][A-Za-z0-9_.-]{0,62}", ""), "")
+_HOST_NAMES = forms.list_of(HOST_NAME, "")
 
 
 def _hang_seconds(value: object) -> int:
     return 0 if value in (0, "0") else int(forms.number(MIN_HANG_SECONDS).read(value))
 
 
-Kind = Annotated[str, forms.choice("web", "worker", "task", "tcp")]
+Kind = Annotated[str, forms.choice("web", "worker", "task", "tcp", "job")]
 Group = Annotated[str, forms.text(r"[\w.-]+", "a group of the inventory").but(is_kept=True)]
 HealthPath = Annotated[str, forms.optional_text(f"/{_PROXY_WORD}", "a path such as /readyz")]
 # In the host proxy's `set-path`, % starts an expression.
 MetricsPath = Annotated[str, forms.optional_text(f"(?!.*%)/{_PROXY_WORD}", "a path such as /metrics, without %")]
 HangSeconds = Annotated[int, Form(_hang_seconds, f"at least {MIN_HANG_SECONDS}, or 0 for never")]
 Command = tuple[object, ...]
+Names = Annotated[tuple[str, ...], forms.some(forms.NAME, "a list of services such as [db, migrate]")]
 Variables = tuple[Annotated[str, forms.text(r"\w[\w.-]*", "a list of names of variables")], ...]
 Targets = tuple[Annotated[str, egress.ITEM], ...]
 Settings = Annotated[
@@ -79,7 +82,8 @@ class Service(Container, frozen=True):
     digest without a tag, the default is `false`."""
     kind: Kind = "worker"
     """`web` answers requests, `worker` does not, `task` [runs a new container for each event](../how-to/tasks.md),
-    `tcp` [takes connections](../how-to/tcp.md). With `routes`, the default is `web`."""
+    `tcp` [takes connections](../how-to/tcp.md), `job` [runs once for each deploy](#jobs-and-the-order-of-starts). With
+    `routes`, the default is `web`."""
     number: int | None = None
     """1 to 200, by default an unused one from 101 upwards. It gives the service its network and its user IDs.
     `service-numbers.json` in the state folder records it, also for [other operators](../how-to/second-operator.md).
@@ -104,6 +108,10 @@ class Service(Container, frozen=True):
     """The inventory group whose hosts run the service. With `volumes`, the default is the group `volumes`."""
     replicas: int = 1
     """Replicas on each host, at most 9. Ignored if `scaling` is set."""
+    singleton: bool = False
+    """The service has [one replica in the whole cluster](#singletons), which moves when its host fails."""
+    after: Names = ()
+    """Services that must be [ready before this one](#jobs-and-the-order-of-starts) first starts, or is deployed."""
     scaling: Scaling | None = None
     """Lets the number of replicas [follow the load](#scaling)."""
     memory_mb: Annotated[int, forms.WHOLE.at_least_zero()] = 256
@@ -156,6 +164,8 @@ class Service(Container, frozen=True):
     """[A database, a Valkey, queues, a bucket, a login, a key or mail](needs.md)."""
     aliases: Aliases = {}
     """[Other host names](needs.md#other-names) for its database and its Valkey."""
+    calls: Annotated[Mapping[str, str], CALLS] = {}
+    """[Services that its containers reach by name](../how-to/calls.md), such as `[api]` or `{db: shop-mariadb}`."""
     egress: Targets = ()
     """[What the containers may connect to](#egress), next to their `needs`."""
     writable: Annotated[tuple[str, ...], WRITABLE] = ()
@@ -168,7 +178,7 @@ class Service(Container, frozen=True):
     @property
     def gets_requests(self) -> bool:
         """Whether the host proxy sends requests or connections to its replicas."""
-        return bool(self.routes) if self.kind == "task" else self.kind != "worker"
+        return bool(self.routes) if self.kind == "task" else self.kind in ("web", "tcp")
 
     @property
     def running_task(self) -> Task | None:
@@ -186,6 +196,10 @@ class Service(Container, frozen=True):
         )
         if service.kind == "task":
             service = service._with_runner(self.task or Task())
+        if service.kind == "job":
+            service = replace(service, replicas=0).with_defaults(start_seconds=JOB_SECONDS)
+        # The one host of its volumes needs no lock.
+        service = replace(service, singleton=service.singleton and not service.volumes)
         return replace(service, egress=tuple(with_egress(service.egress, service.needs)))
 
     def _with_runner(self, task: Task) -> Self:
@@ -256,6 +270,23 @@ def _task_problems(service: Service, place: Place) -> Iterator[str]:
         yield f"{place} needs `kind: task`"
 
 
+def _once_problems(service: Service, place: Place) -> Iterator[str]:
+    if place.key == "singleton" and service.singleton:
+        if service.kind in ("task", "job"):
+            yield f"{place} has no effect with `kind: {service.kind}`: remove it"
+        if service.scaling or service.replicas != 1:
+            yield f"{place} means one replica: remove it, or `{'scaling' if service.scaling else 'replicas'}`"
+    if place.key == "kind" and service.kind == "job":
+        for key in (key for key in _NOT_OF_JOBS if getattr(service, key)):
+            yield f"`{key}` of {place.owner} has no effect with `kind: job`: remove it"
+
+
+def _call_problems(service: Service, place: Place) -> Iterator[str]:
+    aliases = {name.lower() for names in service.aliases.values() for name in names}
+    for name in sorted(aliases.intersection(service.calls)):
+        yield f"{place} and `aliases` both have the host name {name}: remove one"
+
+
 def _schedule_problems(service: Service, place: Place) -> Iterator[str]:
     if len(service.schedules) > MAX_SCHEDULES:
         yield f"{place} must be a list of at most {MAX_SCHEDULES}"
@@ -297,6 +328,7 @@ def _publish_problems(service: Service, place: Place) -> Iterator[str]:
         yield f"{place} needs `kind: tcp`"
 
 
+_NOT_OF_JOBS = ("pre_deploy", "routes", "health", "metrics", "scaling")
 _CHECKS = {
     **dict.fromkeys(("command", "entrypoint", "pre_deploy"), _command_problems),
     "settings": _setting_problems,
@@ -305,6 +337,8 @@ _CHECKS = {
     "aliases": _alias_problems,
     "placeholders": _placeholder_problems,
     "task": _task_problems,
+    **dict.fromkeys(("singleton", "kind"), _once_problems),
+    "calls": _call_problems,
     "schedules": _schedule_problems,
     "volumes": _volume_problems,
     "files": _file_problems,

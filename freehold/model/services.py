@@ -6,7 +6,7 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
-from freehold.model import egress, forms, images, volumes
+from freehold.model import egress, forms, images, order, volumes
 from freehold.model.need import Consumer
 from freehold.model.needs import plain_needs
 from freehold.model.scaling import KNOWN_METRICS, METRIC_NAME, Scaling
@@ -118,7 +118,23 @@ def for_roles(service: Service) -> dict[str, Any]:
     }
     for key in (*OF_EDGE, *{"hang_seconds"}.difference(service.given)):
         del entry[key]
+    if service.kind == "job":
+        entry |= {"is_job": True, "pre_deploy": entry["command"]}
     return entry | ({"is_tcp": True} if service.kind == "tcp" else {})
+
+
+def with_callees(entries: Sequence[Mapping[str, Any]]) -> list[dict[str, Any]]:
+    """Return items of `topology_services` with `callees`, the number behind each name of `calls`, and `is_called`."""
+    numbers = {one["name"]: one["number"] for one in entries if not (one["task"] or one.get("is_job"))}
+    called = {name for one in entries for name in one["calls"].values() if name in numbers}
+    return [
+        {
+            **one,
+            "callees": {host: numbers[name] for host, name in one["calls"].items() if name in numbers},
+            "is_called": one["name"] in called,
+        }
+        for one in entries
+    ]
 
 
 def volume_problems(services: Sequence[Service], groups: Groups) -> Iterator[str]:
@@ -143,6 +159,7 @@ def _broken_rules(services: Sequence[Service], groups: Groups, endpoints: Collec
             f"`replicas` of {_list(one.name for one in wrong)} must be between 0 and {MAX_REPLICAS} "
             f"(it is {_list(one.replicas for one in wrong)}). It is the number on each host."
         )
+    yield from _relation_rules(services)
     yield from _scaling_rules([(one, one.scaling) for one in services if one.scaling], groups)
     if wrong := [one for one in services if one.image and not images.is_usable(one.image, one.archive)]:
         yield (
@@ -174,6 +191,18 @@ def _identity_rules(services: Sequence[Service]) -> Iterator[str]:
         )
     if any(number not in NUMBERS for number in numbers):
         yield f"numbers must be between {NUMBERS[0]} and {NUMBERS[-1]} (they are {_list(numbers)})."
+
+
+def _relation_rules(services: Sequence[Service]) -> Iterator[str]:
+    kinds = {one.name: one.kind for one in services}
+    for one in services:
+        for key, names in (("calls", one.calls.values()), ("after", one.after)):
+            if unknown := sorted(set(names).difference(kinds)):
+                yield f"`{key}` of {one.name} must name services (it has {_list(unknown)}). There are: {_list(kinds)}."
+        if tasks := sorted({name for name in one.calls.values() if kinds.get(name) == "task"}):
+            yield f"`calls` of {one.name} has the task {_list(tasks)}. Use its route or its queue instead."
+    if names := order.circle({one.name: one.after for one in services}):
+        yield f"`after` must not form a circle (it is {' after '.join(names)}). Remove one of them."
 
 
 def _scaling_rules(scaled: Sequence[tuple[Service, Scaling]], groups: Groups) -> Iterator[str]:

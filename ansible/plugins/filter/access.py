@@ -62,6 +62,7 @@ def _services(inventory: Mapping[str, Any]) -> Iterator[tuple[str, ...]]:
             *(("secret", name, "read") for name in [*service.secrets, *own]),
             *(("secret", name, "read" + IN_COMMANDS) for name in once),
             *(("network", name, "connect") for name in egress),
+            *(("service", name, "call") for name in service.calls.values() if name != service.name),
         ]
         yield from (("service", service.name, *right) for right in sorted(set(rights)))
 

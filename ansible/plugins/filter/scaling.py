@@ -121,6 +121,8 @@ def placed(
         here = dict.fromkeys(("replicas", "least", "most"), int(one.replicas))
         if one.scaling:
             here = one.scaling.on_host(host, groups[entry["hosts"]], int(recorded.get(one.name, 0)), away)
+        elif entry.get("singleton"):  # it runs on the host that has its lock
+            here = {"replicas": 0, "least": 0, "most": 1}
         found.append({**entry, **here})
     return found
 

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ansible_collections.freehold.platform.plugins.filter.service_volumes import volume_options
+from ansible_collections.freehold.platform.plugins.filter.services import call_address
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.limits import unit_limits
 
 from freehold.model.needs import KINDS
@@ -45,8 +46,18 @@ def job_options(container: Mapping[str, Any]) -> list[str]:
         f"--volume={container['folder']}:/run/secrets:ro",
         *(f"--env-file={file}" for file in [*container["environments"], *([needs["file"]] if needs else [])]),
         *(f"--add-host={name}:{service['gateway']}" for name in (needs["names"] if needs else [])),
+        *(f"--add-host={name}:{address}" for name, address in called_hosts(service).items()),
         *container_options(service),
     ]
+
+
+def called_hosts(service: Mapping[str, Any], own_address: str = "") -> dict[str, str]:
+    """Return the address of each name in `calls`. A replica finds itself under its own names, and can bind to them."""
+    prefix = service["gateway"].rsplit(".", 2)[0]
+    return {
+        name: own_address if own_address and number == service["number"] else call_address(number, prefix)
+        for name, number in service["callees"].items()
+    }
 
 
 def alias_ports(service: Mapping[str, Any], ports: Mapping[str, int]) -> list[list[int]]:
@@ -69,4 +80,4 @@ class FilterModule:
 
     def filters(self) -> dict[str, Any]:
         """Return them by name."""
-        return {one.__name__: one for one in (container_options, alias_ports, unit_limits, unit_words)}
+        return {one.__name__: one for one in (container_options, called_hosts, alias_ports, unit_limits, unit_words)}

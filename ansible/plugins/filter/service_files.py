@@ -10,7 +10,7 @@ from typing import Any
 
 from ansible_collections.freehold.platform.plugins.filter.service_container import job_options
 from ansible_collections.freehold.platform.plugins.filter.service_volumes import SETTINGS
-from ansible_collections.freehold.platform.plugins.filter.services import replica_network
+from ansible_collections.freehold.platform.plugins.filter.services import preferred_hosts, replica_network
 
 from freehold.model.schedules import Schedule
 from freehold.model.section import Place, parse
@@ -51,8 +51,13 @@ class Credentials:
             yield {"content": value, "dest": f"{self.folder}/{name}", "secret": True, "audit": audit, **readable}
         if self.variables:
             # A change of this file makes `pre_deploy` run, which it also must when it is added to an entry.
-            mark = "# No pre_deploy.\n" * (self.folder.endswith(ONE_OFF_FOLDER) and not service["pre_deploy"])
+            mark = "# No pre_deploy.\n" * (self.folder.endswith(ONE_OFF_FOLDER) and not _runs_once(service))
             yield {"content": mark + _lines(self.variables), "dest": self.environment, "mode": "0600", "secret": True}
+
+
+def _runs_once(service: Mapping[str, Any]) -> bool:
+    """Return whether it has a container that runs before each deploy. A job can use the command of its image."""
+    return bool(service["pre_deploy"] or service.get("is_job"))
 
 
 def _lines(variables: Mapping[str, str]) -> str:
@@ -204,7 +209,7 @@ def service_files(
             files.append(_job(container, images[name]))
             if folder == used:
                 files += _replicas(container)
-            elif service["pre_deploy"]:
+            elif _runs_once(service):
                 files.append({"src": "service.container.j2", "dest": f"{unit}-pre-deploy.container", "vars": container})
         files += _schedule_files(service)
         absent += [RUNNER_LINK.format(name)] * (not service["least"])
@@ -258,20 +263,36 @@ def watched_services(services: list[dict[str, Any]], network_prefix: str) -> lis
 def keeper_services(
     services: list[dict[str, Any]], groups: dict[str, list[str]], network_prefix: str
 ) -> list[dict[str, Any]]:
-    """Return what a host needs to know about its services to start and stop replicas with the load."""
+    """Return what a host needs to know about its services whose replicas come and go."""
     return [
         {
-            **_reached(service, network_prefix),
+            **_moving(service, network_prefix),
             "metrics": service["metrics"],
-            "drain_seconds": int(service["drain_seconds"]),
             "hosts": sorted(groups[service["hosts"]]),
-            "min": int(service["scaling"]["min"]),
-            "max": int(service["scaling"]["max"]),
-            "asked_often": any(metric.get("query") for metric in service["scaling"]["metrics"]),
+            "min": int(service["scaling"].get("min", 1)),
+            "max": int(service["scaling"].get("max", 1)),
+            "asked_often": any(metric.get("query") for metric in service["scaling"].get("metrics", [])),
+            "is_singleton": service["singleton"],
         }
         for service in services
-        if service["scaling"]
+        if service["scaling"] or service["singleton"]
     ]
+
+
+def singleton_services(
+    services: list[dict[str, Any]], groups: dict[str, list[str]], network_prefix: str
+) -> list[dict[str, Any]]:
+    """Return the singletons, each with its hosts in the order in which they take a free lock."""
+    return [
+        {"service": _moving(service, network_prefix), "hosts": preferred_hosts(service, groups)}
+        for service in services
+        if service["singleton"]
+    ]
+
+
+def _moving(service: Mapping[str, Any], network_prefix: str) -> dict[str, Any]:
+    more = {"drain_seconds": int(service["drain_seconds"]), "is_called": service["is_called"]}
+    return _reached(service, network_prefix) | more
 
 
 class FilterModule:
@@ -280,4 +301,4 @@ class FilterModule:
     def filters(self) -> dict[str, Any]:
         """Return them by name."""
         filters = (keeper_services, read_schedules, secret_clashes, service_files, service_memory, watched_services)
-        return {one.__name__: one for one in filters}
+        return {one.__name__: one for one in (*filters, singleton_services)}

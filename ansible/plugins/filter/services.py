@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.freehold.platform.plugins.filter.as_written import settings_as_written
 
+from freehold.model import calls, order
 from freehold.model import services as model
 from freehold.model.section import keys
 from freehold.model.service import Service
@@ -32,7 +33,7 @@ def complete_services(entries: Iterable[object], other_keys: Mapping[str, str]) 
         if service := model.read_service(settings_as_written(entry) if has_settings else entry, []):
             written = {key: entry[key] for key in entry if key not in keys(Service) or key in model.OF_EDGE}
             completed.append(with_other_keys(written | model.for_roles(service), other_keys))
-    return completed
+    return model.with_callees(completed)
 
 
 def with_other_keys(service: Entry, others: Mapping[str, str]) -> dict[str, Any]:
@@ -60,6 +61,43 @@ def replica_network(service: Entry, prefix: str) -> str:
     return f"{'127.1' if service['task'] else prefix}.{service['number']}"
 
 
+def call_address(number: int, prefix: str) -> str:
+    """Return the address at which containers reach the service with this number."""
+    return f"{prefix}.{calls.NETWORK}.{number}"
+
+
+def start_waves(services: Sequence[Entry], names: Collection[str]) -> list[list[str]]:
+    """Return some services in groups, each of which waits only for earlier ones."""
+    waves = order.waves({one["name"]: one["after"] for one in services})
+    return [chosen for wave in waves if (chosen := [name for name in wave if name in names])]
+
+
+def ordered_services(services: Sequence[Entry]) -> list[str]:
+    """Return the services whose first start happens on one host, before that of the others."""
+    awaited = {name for one in services for name in one["after"]}
+    return [
+        one["name"]
+        for one in services
+        if one["singleton"] or one["after"] or one.get("is_job") or one["name"] in awaited
+    ]
+
+
+def preferred_hosts(service: Entry, groups: model.Groups) -> list[str]:
+    """Return the hosts of a service, in the order in which they do what only one does. Singletons spread over them."""
+    hosts = sorted(groups[service["hosts"]])
+    first = int(service["number"]) % len(hosts) if service["singleton"] and hosts else 0
+    return hosts[first:] + hosts[:first]
+
+
+def led_by(services: Iterable[Entry], host: str, groups: model.Groups, available: Collection[str]) -> list[Entry]:
+    """Return the services that prefer this host to the other available ones."""
+
+    def leader(service: Entry) -> str:
+        return next(name for name in preferred_hosts(service, groups) if name in available)
+
+    return [one for one in services if leader(one) == host]
+
+
 class FilterModule:
     """The filters of this file."""
 
@@ -67,6 +105,7 @@ class FilterModule:
         """Return them by name."""
         filters = (
             *(with_compose, numbered, complete_services, with_other_keys, replica_network),
+            *(call_address, start_waves, ordered_services, led_by),
             *(service_refusals, shape_problems, model.text_problems),
         )
         return {one.__name__: one for one in filters}

@@ -3,8 +3,7 @@
 
 from __future__ import annotations
 
-import time
-from collections.abc import Container
+from collections.abc import Collection, Container
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -12,6 +11,7 @@ from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.e
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.processes import FailedError
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.host import (
     PROGRAMS,
+    SINGLETONS,
     HostProxy,
     Service,
     Units,
@@ -23,6 +23,9 @@ from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.s
     wait_ready,
 )
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.record import ARGUMENTS, Record
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.rolling import Roll
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.singletons import locks
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import wait_for
 from ansible_collections.freehold.platform.plugins.module_utils.service_timers import Timers
 
 DOCUMENTATION = r"""
@@ -32,18 +35,19 @@ description:
   - C(retired) stops surplus replicas, each after its last request. If a service was removed or has a new number, it
     stops all its replicas and deletes its network, settings and secrets. Run it before the units are removed. It
     closes the volumes that leave this host, and backs up those that move to another.
+  - C(first) starts services without a record like C(running), and does not touch other services.
   - C(running) starts missing replicas and waits until they are ready. It does not touch running ones, but returns the
     services whose replicas run with older files than the host has. For a service without a record, it first runs the
     one-off container, and records the service when its replicas are ready. It opens the volumes before all that.
   - C(rolled) replaces those older replicas one by one, and returns when the last is ready. If a service has a single
     replica on the host, the host first tells the edges to use other hosts, then finishes its requests. Replicas that an
-    interrupted roll left drained take requests again.
+    interrupted roll left drained take requests again. The new replica of a web singleton starts next to the old one.
   - C(scaled) starts missing replicas of these services and stops surplus ones. It does not touch other services.
   - C(prepared) runs the one-off containers.
   - C(pulled) pulls the images.
   - C(ready) changes nothing, and waits until the replicas are ready.
 options:
-  state: {type: str, choices: [retired, running, rolled, scaled, prepared, pulled, ready], required: true}
+  state: {type: str, choices: [retired, first, running, rolled, scaled, prepared, pulled, ready], required: true}
   services:
     description: Services of this host, each with all its keys and with C(gateway), the gateway of its network.
     type: list
@@ -79,11 +83,12 @@ options:
 
 RETURN = r"""
 did: {description: The changes in words., returned: always, type: list}
+locked: {description: Singletons that run on this host., returned: always, type: list}
 stale: {description: Services whose replicas run with older files., returned: always, type: list}
 """
 
 
-STATES = ["retired", "running", "rolled", "scaled", "prepared", "pulled", "ready"]
+STATES = ["retired", "first", "running", "rolled", "scaled", "prepared", "pulled", "ready"]
 
 
 class Host:
@@ -108,17 +113,25 @@ class Host:
                 health=service["health"],
                 drain_seconds=int(service["drain_seconds"]),
                 image=f"{platform['registry']}/{params['images'][service['name']]}",
-                pre_deploy=bool(service["pre_deploy"]),
+                pre_deploy=bool(service["pre_deploy"] or service.get("is_job")),
+                is_singleton=bool(service.get("singleton")),
+                is_called=bool(service.get("is_called")),
                 is_task=bool(service.get("task")),
                 start_seconds=service.get("start_seconds"),
             )
             for service in params["services"]
         ]
+        self._scaled = [service["name"] for service in params["services"] if service.get("scaling")]
         self._schedules: dict[str, list[dict[str, str]]] = platform["schedules"]
         self._timers = Timers(one for each in self._schedules.values() for one in each)
         self._volumes: dict[str, list[str]] = platform["volumes"]
         self.did: list[str] = []
         self.stale: list[str] = []
+
+    @property
+    def locked(self) -> list[str]:
+        """The singletons that run on this host."""
+        return [service.name for service in self._services if service.has_lock]
 
     def run(self, state: str) -> None:
         """Bring the host to a state; in check mode, only report what would be done."""
@@ -140,6 +153,8 @@ class Host:
             self._pull()
             for service in self._services:
                 self._roll(service)
+            self._stand_by()
+            self._stop_surplus()
             # When a replica fails during a roll, systemd starts it again, perhaps already with the new files. Then it
             # is not older than they are, so the next roll does not replace it. But the failed roll has left it drained.
             self._take_requests()
@@ -150,6 +165,8 @@ class Host:
             self._wait()
         else:
             self._run()
+            if state == "running":
+                self._keep_timers()
 
     def _do(self, what: str) -> bool:
         """Add a change to the result; return whether to make it, which is false in check mode."""
@@ -157,7 +174,9 @@ class Host:
         return not self._module.check_mode
 
     def _pull(self) -> None:
-        used = (one.image for one in self._services if one.replicas or self._schedules.get(one.name))
+        used = (
+            one.image for one in self._services if one.replicas or one.is_singleton or self._schedules.get(one.name)
+        )
         for image in dict.fromkeys(used):
             if not self._units.has_image(image) and self._do(f"pulled {image}"):
                 self._units.pull(image)
@@ -191,7 +210,8 @@ class Host:
         return [line.strip() for line in out.splitlines()]
 
     def _open_volumes(self) -> None:
-        for name in self._volumes:
+        names = {service.name for service in self._services}
+        for name in (name for name, users in self._volumes.items() if names.intersection(users)):
             if not self._module.check_mode:
                 self.did += self._volume("open", name, *["force"] * self._module.params["platform"]["from_backup"])
             elif name not in open_volumes():
@@ -207,19 +227,17 @@ class Host:
     def _run(self) -> None:
         self._open_volumes()
         started = self._units.started()
-        wanted = self._wanted()
         # The deploy starts these. Their recorded image may not run at all, or not with the next one's settings.
         later = set(self._deploying) - set(self._unrecorded)
-        missing = [unit for unit, (service, _) in wanted.items() if unit not in started and service.name not in later]
         self.stale = [
             service.name
             for service in self._services
             if service.name not in self._deploying
             and any(started[unit] < service.changed_at() for unit in self._active(service, started))
         ]
-        if missing and not self._module.check_mode:
-            self._pull()
         first = [service for service in self._services if service.name in self._unrecorded]
+        if (first or self._missing(started, later)) and not self._module.check_mode:
+            self._pull()
         # A new database has no tables yet.
         renewed = [
             service
@@ -228,17 +246,40 @@ class Host:
             and any(started[unit] < service.needs_changed_at() for unit in self._active(service, started))
         ]
         self._prepare([service for service in dict.fromkeys(first + renewed) if service.pre_deploy])
-        if missing and self._do(f"started {', '.join(missing)}"):
+        self._stand_by()
+        if (missing := self._missing(started, later)) and self._do(f"started {', '.join(missing)}"):
             self._units.start(*missing)
-            for unit in missing:
-                service, replica = wanted[unit]
+            for service, replica in missing.values():
                 wait_ready(self._units, self._proxy, service, replica, self._ready_seconds)
         self._take_requests(later)
+        self._stop_surplus(later)
+        self._record(first)
+
+    def _missing(self, started: Container[str], later: Container[str]) -> dict[str, tuple[Service, int]]:
+        return {unit: one for unit, one in self._wanted().items() if unit not in started and one[0].name not in later}
+
+    def _stand_by(self) -> None:
+        """Let this host run its singletons. If it could not before, wait until some host has the lock."""
+        for service in (one for one in self._services if one.is_singleton):
+            before = service.standby.read_text(encoding="utf-8") if service.standby.exists() else ""
+            if before != service.image and self._do(f"kept {service.image} for {service.name}"):
+                self._pull()
+                self._units.stand_by(service)
+                if not before:
+                    self._await_lock(service)
+
+    def _await_lock(self, service: Service) -> None:
+        record, key = Record(self._module.params["platform"]["record"]), locks.PREFIX + service.name
+        if not wait_for(lambda: service.has_lock or record.get(key)[0], 2 * locks.LEASE_SECONDS):
+            raise FailedError(f"no host takes the lock of {service.name}:\n{self._units.journal(SINGLETONS)}")
+        if service.name in self._unrecorded and not wait_for(lambda: service.has_lock, 2 * locks.LEASE_SECONDS):
+            raise FailedError(f"{service.name} is new, but another host has its lock: {record.get(key)[0]}")
+
+    def _keep_timers(self) -> None:
         if (timers := self._timers.stopped()) and self._do(f"started {', '.join(timers)}"):
             self._pull()
             self._timers.start(timers)
         self._remove_timers("*")
-        self._record(first)
 
     def _remove_timers(self, service: str) -> None:
         if (timers := self._timers.surplus(service)) and self._do(f"removed {', '.join(timers)}"):
@@ -255,32 +296,51 @@ class Host:
                 record.write_first(service.name, self._module.params["images"][service.name], platform["by"])
 
     def _wanted(self) -> dict[str, tuple[Service, int]]:
-        return {service.unit(r): (service, r) for service in self._services for r in range(1, service.replicas + 1)}
+        return {service.unit(r): (service, r) for service in self._services for r in self._numbers(service)}
 
-    @staticmethod
-    def _active(service: Service, started: dict[str, float]) -> list[str]:
-        return [unit for unit in (service.unit(r) for r in range(1, service.replicas + 1)) if unit in started]
+    def _numbers(self, service: Service) -> list[int]:
+        """Return the replicas that this host should run."""
+        if service.is_singleton:
+            return (self._units.alive_of(service) or [1]) if service.has_lock else []
+        return list(range(1, service.replicas + 1))
+
+    def _active(self, service: Service, started: dict[str, float]) -> list[str]:
+        replicas = self._units.alive_of(service) if service.is_singleton else self._numbers(service)
+        return [unit for unit in map(service.unit, replicas) if unit in started]
 
     def _retire(self) -> None:
         # A network cannot change while containers use it. So a service with a new number starts like a new one.
         staying = {service.name for service in self._services if not self._units.has_moved(service)}
-        wanted = [unit for unit, (service, _) in self._wanted().items() if service.name in staying]
-        surplus = [unit for unit in self._units.alive() if unit not in wanted]
-        if surplus and self._do(f"stopped {', '.join(surplus)}"):
-            stop_after_last_request(self._units, self._proxy, self._services, surplus)
+        alive, kept = self._units.alive(), set()
+        for service in (one for one in self._services if one.name in staying):
+            own = {unit for unit in alive if unit.startswith(f"svc-{service.name}@")}
+            # A service that was a singleton can run as replica 2. That one serves until replica 1 has started.
+            is_last = service.replicas and own == {service.unit(2)}
+            kept |= own if service.is_singleton or is_last else set(map(service.unit, self._numbers(service)))
+        self._stop([unit for unit in alive if unit not in kept])
         self._close_volumes()
         for name in sorted(self._units.known() - staying):
             self._remove_timers(name)
             if self._do(f"removed the service {name}"):
                 self._units.forget(name)
 
+    def _stop(self, surplus: list[str]) -> None:
+        if surplus and self._do(f"stopped {', '.join(surplus)}"):
+            stop_after_last_request(self._units, self._proxy, self._services, surplus)
+
+    def _stop_surplus(self, later: Collection[str] = ()) -> None:
+        """Stop the replicas that `retired` has left running."""
+        alive = self._units.alive()
+        fixed = (one for one in self._services if one.replicas == 1 and one.name not in (*self._scaled, *later))
+        self._stop([one.unit(2) for one in fixed if one.unit(2) in alive and not self._module.check_mode])
+
     def _take_requests(self, later: Container[str] = ()) -> None:
         """Let replicas that were left drained take requests again. Wait for them, unless they are deployed `later`."""
         for service in self._services:
-            if not service.is_web or (self._module.check_mode and self.did):
+            if not service.is_proxied or (self._module.check_mode and self.did):
                 continue
             for replica in self._proxy.held(service):
-                if replica <= service.replicas and self._do(f"undrained {service.name} {replica}"):
+                if replica in self._numbers(service) and self._do(f"undrained {service.name} {replica}"):
                     self._proxy.undrain(service, replica)
                     if service.name not in later:
                         wait_ready(self._units, self._proxy, service, replica, self._ready_seconds)
@@ -289,24 +349,17 @@ class Host:
 
     def _roll(self, service: Service) -> None:
         started = self._units.started()
-        old = [r for r in range(1, service.replicas + 1) if started.get(service.unit(r), 0) < service.changed_at()]
+        old = [r for r in self._numbers(service) if started.get(service.unit(r), 0) < service.changed_at()]
         if not old or not self._do(f"replaced {', '.join(service.unit(r) for r in old)}"):
             return
-        alone = service.is_web and len(self._active(service, started)) <= 1
-        if alone:
-            self._proxy.announce(service)
-            time.sleep(self._announce_seconds)
-        for replica in old:
-            if service.is_web:
-                self._proxy.drain(service, replica)
-                self._proxy.wait_idle(service, [replica], service.drain_seconds)
-            self._units.stop(service.unit(replica))
-            self._units.start(service.unit(replica))
-            wait_ready(self._units, self._proxy, service, replica, self._ready_seconds)
-            if service.is_web:
-                self._proxy.undrain(service, replica)
-        if service.is_web:
-            self._proxy.withdraw(service)
+        roll = Roll(self._units, self._proxy, service, self._ready_seconds, self._announce_seconds)
+        if service.is_singleton and service.is_web:
+            roll.next_to(old)
+            return
+        if service.is_singleton:  # it can have had more replicas until now
+            self._stop(list(map(service.unit, old[1:])))
+            old = old[:1]
+        roll.in_place(old, is_last=len(self._active(service, started)) <= 1)
 
 
 def main() -> None:
@@ -345,7 +398,7 @@ def main() -> None:
         module.fail_json(msg=str(error), did=host.did)
     except UnreachableError as error:
         module.fail_json(msg=f"the images were not recorded because etcd does not answer: {error}", did=host.did)
-    module.exit_json(changed=bool(host.did or host.stale), did=host.did, stale=host.stale)
+    module.exit_json(changed=bool(host.did or host.stale), did=host.did, stale=host.stale, locked=host.locked)
 
 
 if __name__ == "__main__":

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import dataclass
 
 from freehold.controller import playbooks
 from freehold.controller.hints import hint
 from freehold.controller.progress import notes
 from freehold.errors import UserError
+from freehold.model import order
 from freehold.operations.deploys import history
 from freehold.service_data import image_names
 
@@ -27,9 +29,14 @@ class Deploy:
         return {"service": ",".join(self.services), "image": self.image, **archive}
 
 
-def due(inventory: str) -> list[Deploy]:
-    """Return the deploys that a valid inventory asks for, in the order of its services."""
-    following = [one for one in playbooks.services(inventory).values() if one["deploy_on_change"]]
+def due(inventory: str, rerun: Collection[str] = ()) -> list[Deploy]:
+    """Return the deploys that a valid inventory asks for, in the order of `after`, and else in that of its services.
+
+    The jobs in `rerun` are among them even if their image has not changed, unless they are new.
+    """
+    services = playbooks.services(inventory)
+    waves = order.waves({name: one.get("after", []) for name, one in services.items()})
+    following = [services[name] for wave in waves for name in wave if services[name]["deploy_on_change"]]
     if not following:
         return []
     answers = playbooks.answers(inventory, history.HOSTS, "history").values()
@@ -45,7 +52,7 @@ def due(inventory: str) -> list[Deploy]:
                     "deploy", service=one["name"], image=one["image"], archive=one["archive"], inventory=inventory
                 )
                 notes.print(f"{one['name']} keeps {running}. If its `image` has changed, run once: {deploy}")
-        elif record["declared"][one["name"]] != one["image"]:
+        elif record["declared"][one["name"]] != one["image"] or one["name"] in rerun:
             groups.setdefault((one["image"], one["archive"]), []).append(one["name"])
     for image, archive in groups:
         # Refuses a mistyped tag before the hosts get its settings.

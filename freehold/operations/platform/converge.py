@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
+
 from freehold.controller import playbooks, secrets
 from freehold.controller.progress import console
 from freehold.operations.deploys import changed_images
@@ -14,10 +16,10 @@ def validate(inventory: str) -> None:
     playbooks.play(inventory, "validate")
 
 
-def converge(inventory: str) -> None:
-    """Apply the inventory, and deploy the images that have changed in it."""
+def converge(inventory: str, rerun: Collection[str] = ()) -> None:
+    """Apply the inventory, deploy the images that have changed in it, and run the jobs in `rerun` again."""
     playbooks.play(inventory, "validate")
-    deploys = changed_images.due(inventory)
+    deploys = changed_images.due(inventory, rerun)
     waiting = [name for deploy in deploys for name in deploy.services]
     playbooks.play(inventory, "site", variables={"service_deploying": waiting} if waiting else None)
     deploy_changed(inventory, deploys)

@@ -26,6 +26,9 @@ etcd_users:
   - name: schedules
     prefix: /freehold/schedules/
     password: "{{ etcd_replicas_password }}"
+  - name: singletons
+    prefix: /freehold/singletons/
+    password: "{{ etcd_replicas_password }}"
 
 etcd_root_password: ""
 etcd_autoscaler_password: ""

@@ -64,6 +64,9 @@ argument_specs:
           - name: schedules
             prefix: /freehold/schedules/
             password: "{{ etcd_replicas_password }}"
+          - name: singletons
+            prefix: /freehold/singletons/
+            password: "{{ etcd_replicas_password }}"
         options:
           name:
             description: Name of the user and of its role.

@@ -63,6 +63,8 @@ __firewall_misplaced: >-
 # Services whose containers run on this host.
 __firewall_services: >-
   {{ topology_services | selectattr('hosts', 'in', group_names) }}
+__firewall_callers: "{{ __firewall_services | selectattr('callees') }}"
+__firewall_calls_port: "{{ (topology_ports | freehold.platform.with_ports).calls_out }}"
 
 __firewall_known_sources: "{{ topology_tiers + ['controller', 'any'] }}"
 # An inventory can leave out the groups of optional parts.

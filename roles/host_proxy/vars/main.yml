@@ -39,6 +39,15 @@ __host_proxy_standard_connections: >-
 __host_proxy_published: "{{ topology_tcp.entries | selectattr('hosts', 'in', group_names) }}"
 __host_proxy_published_backends: "{{ __host_proxy_published | map(attribute='backend') }}"
 __host_proxy_publishes_postgres: "{{ __host_proxy_published_backends | select('match', 'postgres-') | length > 0 }}"
+__host_proxy_callers: "{{ __host_proxy_services | selectattr('callees') }}"
+__host_proxy_called: "{{ __host_proxy_services | selectattr('is_called') }}"
+__host_proxy_callees: >-
+  {{ topology_services | selectattr('is_called') | sort(attribute='number')
+     | selectattr('name', 'in', __host_proxy_callers | map(attribute='calls') | map('dict2items') | flatten
+                                | map(attribute='value')) }}
+__host_proxy_await_replica: /usr/local/lib/freehold/await-replica.lua
+# How long a call waits while no host has a ready replica. A singleton needs half of it to move.
+__host_proxy_call_wait_seconds: 60
 __host_proxy_measured: "{{ __host_proxy_services | selectattr('metrics') }}"
 __host_proxy_databases: "{{ groups['postgres'] | default([]) | sort }}"
 # Read replicas never become the primary.
@@ -111,6 +120,7 @@ __host_proxy_save_state: /usr/local/lib/freehold/save-proxy-state
 __host_proxy_files:
   - {copy: save-state, dest: "{{ __host_proxy_save_state }}", mode: "0755"}
   - {copy: hold.lua, dest: "{{ __host_proxy_hold }}"}
+  - {copy: await-replica.lua, dest: "{{ __host_proxy_await_replica }}"}
   - {src: withdraw.j2, dest: /usr/local/lib/freehold/withdraw, mode: "0755"}
   - {src: host-proxy.service.j2, dest: /etc/systemd/system/host-proxy.service}
   - src: haproxy.cfg.j2

@@ -65,7 +65,7 @@ __prometheus_jobs:
   # The scaling policies use these, so they are scraped every two seconds.
   - name: replicas
     groups: >-
-      {{ (__prometheus_scaled + topology_services | selectattr('schedules')) | map(attribute='hosts') | unique }}
+      {{ (__prometheus_moving + topology_services | selectattr('schedules')) | map(attribute='hosts') | unique }}
     path: /replicas
     interval: "{{ __prometheus_scaling_interval }}"
     keep: freehold_.+
@@ -190,14 +190,15 @@ __prometheus_scaling_interval: 2s
 __prometheus_scaled: "{{ topology_services | freehold.platform.scaling_policies }}"
 # A host counts as dead when none of its services has answered for this long.
 __prometheus_dead_seconds: 120
-# Hosts where the number of replicas follows the load. They report themselves which replicas they run.
+# Services whose replicas come and go. Their hosts report themselves which replicas they run.
+__prometheus_moving: "{{ __prometheus_scaled + topology_services | selectattr('singleton') }}"
 __prometheus_scaled_hosts: >-
-  {{ __prometheus_scaled | map(attribute='hosts') | unique | map('extract', groups) | flatten | unique | sort }}
+  {{ __prometheus_moving | map(attribute='hosts') | unique | map('extract', groups) | flatten | unique | sort }}
 
 # All other replicas, through the proxy of their host. Prometheus reloads this file whenever it changes.
 __prometheus_service_targets: >-
   {%- set targets = [] -%}
-  {%- for service in topology_services if service.metrics and not service.scaling -%}
+  {%- for service in topology_services if service.metrics and not (service.scaling or service.singleton) -%}
   {%- for host in groups[service.hosts] | default([]) | sort -%}
   {%- for replica in range(1, service.replicas + 1) -%}
   {%- set _ = targets.append({'targets': [topology_addresses[host] ~ ':' ~ topology_host_proxy_metrics[host]],

@@ -1,11 +1,21 @@
 ---
+- name: Restart freehold-singletons
+  ansible.builtin.command: systemctl try-restart freehold-singletons
+  changed_when: true
+  listen: Restart the agents
+  when:
+    - __service_written.changed_files | intersect(__service_singletons_files[:2] | map(attribute='dest')) | length > 0
+    - __service_singletons | length > 0 and not ansible_check_mode
+    - "'freehold-singletons' not in (__service_kept | default({})).enabled | default([])"
+
 - name: Restart freehold-replicas
   ansible.builtin.systemd_service:
     name: freehold-replicas
     state: restarted
+  listen: Restart the agents
   when:
     - __service_written.changed_files | intersect(__service_agent_files | map(attribute='dest')) | length > 0
-    - not ansible_check_mode and (__service_kept | default({})) is not changed
+    - not ansible_check_mode and 'freehold-replicas' not in (__service_kept | default({})).started | default([])
 
 - name: Schedule the replacement of outdated replicas
   ansible.builtin.group_by:

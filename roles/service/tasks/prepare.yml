@@ -15,16 +15,16 @@
     services: "{{ __service_here | selectattr('name', 'in', __service_deployed) }}"
     images: "{{ __service_pre_deploy_images }}"
     platform: "{{ __service_platform }}"
+  register: __service_pulled
 
-- name: Run the pre-deploy command once
-  run_once: true  # noqa: run-once[task]
-  block:
-    - name: Write the unit of the pre-deploy container
-      ansible.builtin.import_tasks: files.yml
+- name: Write the unit of the pre-deploy container
+  ansible.builtin.import_tasks: files.yml
+  when: __service_led | selectattr('name', 'in', __service_prepared) | length > 0
 
-    - name: Run the pre-deploy container
-      freehold.platform.service_replicas:
-        state: prepared
-        services: "{{ __service_here | selectattr('name', 'in', __service_deployed) }}"
-        images: "{{ __service_pre_deploy_images }}"
-        platform: "{{ __service_platform }}"
+- name: Run the pre-deploy commands and jobs, each on one host
+  ansible.builtin.include_tasks: wave.yml
+  loop: "{{ __service_all | freehold.platform.start_waves(__service_prepared) }}"
+  loop_control: {loop_var: __service_wave}
+  vars:
+    __service_step: prepared
+    __service_wave_images: "{{ __service_pre_deploy_images }}"

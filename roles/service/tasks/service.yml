@@ -1,13 +1,20 @@
 ---
+- name: Start new services in their order, each on one host
+  ansible.builtin.include_tasks: wave.yml
+  loop: "{{ __service_waves }}"
+  loop_control: {loop_var: __service_wave}
+  vars:
+    __service_step: first
+    __service_wave_images: "{{ __service_images }}"
+
 # A later play replaces replicas that run with outdated files, one host at a time.
 - name: Start missing replicas
   freehold.platform.service_replicas:
     state: running
     services: "{{ __service_here }}"
     images: "{{ __service_images }}"
-    unrecorded: "{{ __service_recorded.unrecorded }}"
-    declared: >-
-      {{ __service_all | selectattr('name', 'in', __service_recorded.undeclared) | items2dict('name', 'image') }}
+    unrecorded: "{{ __service_recorded.unrecorded | difference(__service_waves | flatten) | sort }}"
+    declared: "{{ __service_undeclared | items2dict('name', 'image') }}"
     deploying: "{{ service_deploying }}"
     platform: "{{ __service_platform }}"
   # Every host may run `pre_deploy` here, and the migrations of many frameworks take no lock.
@@ -16,8 +23,8 @@
   notify: Schedule the replacement of outdated replicas
 
 # With --check, a new host has no unit to start yet.
-- name: Start and enable freehold-replicas, which keeps the recorded number of replicas
+- name: Start and enable the agents, which keep the recorded number of replicas and run singletons
   freehold.platform.units:
-    names: [freehold-replicas]
+    names: "{{ ['freehold-replicas'] + (['freehold-singletons'] if __service_singletons else []) }}"
   register: __service_kept
   when: not (ansible_check_mode and __service_written is changed)

@@ -43,12 +43,23 @@ __service_by: >-
   {{ lookup('ansible.builtin.env', 'FREEHOLD_OPERATOR') or lookup('ansible.builtin.env', 'SUDO_USER')
      or lookup('ansible.builtin.pipe', 'id -un') }}
 
-# The services of all hosts that have never run, and whose image must be found first. A host that
-# did not answer has no record.
+# The services of all hosts that have never run, and whose image must be found first. A host that did not answer has no
+# record.
 __service_unresolved: >-
   {{ __service_all | select('freehold.platform.to_look_up')
      | selectattr('name', 'in', ansible_play_hosts | map('extract', hostvars, ['__service_recorded', 'unrecorded'])
                                 | select('defined') | flatten) }}
+# The new services that start on one host first, in this order.
+__service_waves: >-
+  {{ __service_all | freehold.platform.start_waves(
+       ansible_play_hosts | map('extract', hostvars, ['__service_recorded', 'unrecorded']) | select('defined') | flatten
+       | intersect(__service_all | freehold.platform.ordered_services)) }}
+# The services for which this host does what only one host does.
+__service_led: "{{ __service_here | freehold.platform.led_by(inventory_hostname, groups, ansible_play_hosts) }}"
+__service_prepared: >-
+  {{ (__service_all | selectattr('pre_deploy') + __service_all | selectattr('is_job', 'defined'))
+     | map(attribute='name') | intersect(__service_deployed) }}
+__service_undeclared: "{{ __service_all | selectattr('name', 'in', __service_recorded.undeclared) }}"
 # With --limit, only the registries within it, if it has any.
 __service_registries: >-
   {{ groups['registry'] | intersect(query('ansible.builtin.inventory_hostnames', ansible_limit | default('all'))) | sort
@@ -131,6 +142,9 @@ __service_rules:
   - that: __service_all | selectattr('schedules') | length == 0
       or 'schedules' in etcd_users | default([{'name':'schedules'}]) | map(attribute='name')
     msg: "etcd_users lacks the user schedules, which `schedules` of services need. Copy it from the default."
+  - that: __service_all | selectattr('singleton') | length == 0
+      or 'singletons' in etcd_users | default([{'name':'singletons'}]) | map(attribute='name')
+    msg: "etcd_users lacks the user singletons, which `singleton` of services needs. Copy it from the default."
   - that: __service_record.endpoints | length > 0
     msg: "The group etcd is empty or missing. etcd stores which image each service runs."
 
@@ -145,6 +159,7 @@ __service_agent:
   zone: "{{ zone }}"
   metrics: "{{ topology_addresses[inventory_hostname] }}:{{ topology_host_proxy_metrics[inventory_hostname] }}"
   port: "{{ topology_ports.replicas }}"
+  checks_port: "{{ (topology_ports | freehold.platform.with_ports).replica_checks }}"
   socket: "{{ __service_platform.socket }}"
   ready_seconds: "{{ service_ready_seconds }}"
   lock_seconds: "{{ __service_lock_seconds }}"
@@ -167,6 +182,26 @@ __service_agent_files:
   - {src: replicas.service.j2, dest: /etc/systemd/system/freehold-replicas.service}
   - content: "{{ __service_agent | to_nice_json(sort_keys=false) }}\n"
     dest: "{{ __service_agent_config }}"
+    mode: "0600"
+    secret: true
+
+# The program that runs each singleton on one host. It reads its configuration again by itself.
+__service_singletons: "{{ __service_here | freehold.platform.singleton_services(groups, topology_service_network_prefix) }}"
+__service_singletons_config: /etc/freehold/singletons.json
+__service_singletons_user: >-
+  {{ 'singletons' | freehold.platform.login_name(__service_agent_password, topology_rotation) }}
+__service_singletons_settings:
+  host: "{{ inventory_hostname }}"
+  socket: "{{ __service_platform.socket }}"
+  ready_seconds: "{{ service_ready_seconds }}"
+  announce_seconds: "{{ service_announce_seconds | int }}"
+  record: "{{ __service_record | combine({'user': __service_singletons_user, 'password': __service_agent_password}) }}"
+  singletons: "{{ __service_singletons }}"
+__service_singletons_files:
+  - {agent: singletons.program, dest: "{{ __service_agent_dir }}/singletons.py", mode: "0755"}
+  - {src: singletons.service.j2, dest: /etc/systemd/system/freehold-singletons.service}
+  - content: "{{ __service_singletons_settings | to_nice_json(sort_keys=false) }}\n"
+    dest: "{{ __service_singletons_config }}"
     mode: "0600"
     secret: true
 

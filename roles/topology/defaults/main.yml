@@ -80,6 +80,9 @@ topology_platform_access: >-
   {{ topology_ports | freehold.platform.firewall_rows(topology_ssh_ports[inventory_hostname]) }}
 
 topology_optional_access: "{{ topology_components.optional_access }}"
+topology_calls: >-
+  {{ services | freehold.platform.with_compose(topology_compose_services, topology_application)
+     | select('mapping') | map(attribute='calls', default='') | select | length > 0 }}
 topology_published: {}
 topology_tcp: >-
   {{ services | freehold.platform.with_compose(topology_compose_services, topology_application)

@@ -192,6 +192,11 @@ argument_specs:
           Stores that outside clients reach through the edge: C(postgres), C(postgres_read) and C(rabbitmq), each with
           C(port) and C(allow) (docs/how-to/tcp.md).
         type: dict
+      topology_calls:
+        description: >-
+          Whether the firewalls let app hosts send each other calls of services. By default they do while a service has
+          C(calls).
+        type: bool
       topology_tcp:
         description: The published stores and the services of the kind C(tcp), for roles to read.
         type: dict

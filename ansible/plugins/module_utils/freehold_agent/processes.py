@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import os
 import signal
+import socket
 import subprocess
 import sys
 from typing import Any
@@ -26,6 +28,13 @@ def run(*command: str, stdin: str = "", check: bool = True, **options: Any) -> s
 def succeeds(*command: str, cwd: str | None = None) -> bool:
     """Return whether a command ends with status 0."""
     return subprocess.run(command, input=b"", capture_output=True, check=False, cwd=cwd).returncode == 0
+
+
+def notify_systemd(message: str) -> None:
+    """Send a message such as READY=1 to systemd, if that has started this program and expects one."""
+    if "NOTIFY_SOCKET" in os.environ:
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
+            systemd.sendto(message.encode(), os.environ["NOTIFY_SOCKET"])
 
 
 def exit_on(*numbers: signal.Signals) -> None:

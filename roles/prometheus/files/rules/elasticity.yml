@@ -25,7 +25,7 @@ groups:
           runbook: docs/runbooks/AutoscalerFails.md
       - alert: ReplicasMissing
         expr: >-
-          max by (service) (freehold_replicas_recorded) - on (service)
+          max by (service) (freehold_replicas_recorded or freehold_singleton) - on (service)
           (sum by (service) (freehold_replicas_ready) or 0 * max by (service) (freehold_replicas_recorded)) > 0
         for: 3m
         labels: {severity: warning}

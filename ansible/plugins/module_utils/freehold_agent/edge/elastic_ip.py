@@ -32,6 +32,7 @@ from botocore.config import Config
 from botocore.exceptions import BotoCoreError, ClientError
 
 from ..files import replace
+from ..processes import notify_systemd
 from .majority import is_here
 
 LOOK_SECONDS = 30
@@ -136,9 +137,7 @@ def main() -> None:
         changes.bind((0, ADDRESSES_CHANGE))
         elastic_ip = ElasticIp(name, private, may_claim)
         elastic_ip.check()
-        if "NOTIFY_SOCKET" in os.environ:
-            with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
-                systemd.sendto(b"READY=1", os.environ["NOTIFY_SOCKET"])
+        notify_systemd("READY=1")
         while True:
             try:
                 wait = elastic_ip.follow(is_here(virtual))

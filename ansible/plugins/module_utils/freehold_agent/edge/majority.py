@@ -16,7 +16,6 @@ from __future__ import annotations
 import enum
 import errno
 import json
-import os
 import select
 import signal
 import socket
@@ -25,6 +24,8 @@ import sys
 import time
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
+
+from ..processes import notify_systemd
 
 MIN_VOTERS = 3
 # A round is half the time between two advertisements. keepalived takes over six rounds after the last one, so four
@@ -153,9 +154,7 @@ def publish(file: str, state: State) -> None:
     """Write the state, and tell systemd that there is one. Readers never find the file empty."""
     with open(file, "r+", encoding="ascii") as opened:
         opened.write(f"{state:d}\n")
-    if "NOTIFY_SOCKET" in os.environ:
-        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
-            systemd.sendto(b"READY=1", os.environ["NOTIFY_SOCKET"])
+    notify_systemd("READY=1")
 
 
 def watch(settings: Settings | None, file: str) -> None:

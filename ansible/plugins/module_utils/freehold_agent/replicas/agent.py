@@ -29,8 +29,10 @@ from .. import files, metrics
 from ..etcd import UnreachableError
 from ..jobs.record import Runs
 from ..processes import FailedError
+from ..services import listening
 from ..services.host import (
     LOCK_SECONDS,
+    LOCKS,
     REMEMBERED,
     HostProxy,
     Service,
@@ -77,20 +79,27 @@ class Agent:
     def service(self, name: str) -> Service:
         """Return a service with the number of replicas that this host should run."""
         entry = self.entries[name]
-        total = min(max(self.spread["replicas"].get(name, entry["min"]), entry["min"]), entry["max"])
-        most = share(entry["max"], entry["hosts"], self.host)
         return Service(
             name=name,
             kind=entry["kind"],
             network=entry["network"],
-            replicas=min(share(total, entry["hosts"], self.host, self.spread["away"]), most),
+            replicas=self._share(entry),
             port=entry["port"],
             health=entry["health"],
             drain_seconds=entry["drain_seconds"],
             image="",
             pre_deploy=False,
             start_seconds=entry.get("start_seconds"),
+            is_singleton=entry.get("is_singleton", False),
+            is_called=entry.get("is_called", False),
         )
+
+    def _share(self, entry: dict[str, Any]) -> int:
+        if entry.get("is_singleton"):
+            return int((LOCKS / entry["name"]).exists())
+        total = min(max(self.spread["replicas"].get(entry["name"], entry["min"]), entry["min"]), entry["max"])
+        most = share(entry["max"], entry["hosts"], self.host)
+        return min(share(total, entry["hosts"], self.host, self.spread["away"]), most)
 
     def read(self) -> None:
         """Read the record, and save it for a start at which etcd does not answer."""
@@ -107,7 +116,7 @@ class Agent:
         for name in self.entries:
             service = self.service(name)
             try:
-                if difference(self.units, service):
+                if not service.is_singleton and difference(self.units, service):
                     with alone(self.config.get("lock_seconds", LOCK_SECONDS)):
                         self._settle(service)
             except FailedError as error:
@@ -147,6 +156,8 @@ class Agent:
             service = self.service(name)
             yield f'freehold_replicas_wanted{{service="{name}"}} {service.replicas}'
             yield f'freehold_replicas_failures_total{{service="{name}"}} {self.failures[name]}'
+            if service.is_singleton:
+                yield f'freehold_singleton{{service="{name}"}} 1'
             folders = service.cgroups()
             for replica, folder in sorted(folders.items()):
                 # The replica may have ended in the meantime.
@@ -167,7 +178,9 @@ class Agent:
         """Return the addresses of the replicas' own metrics, for Prometheus's HTTP service discovery."""
         found = []
         for name, entry in self.entries.items():
-            for replica in range(1, self.service(name).replicas + 1) if entry["metrics"] else ():
+            service = self.service(name)
+            replicas = sorted(service.cgroups()) if service.is_singleton else range(1, service.replicas + 1)
+            for replica in replicas if entry["metrics"] else ():
                 labels = {
                     "__metrics_path__": f"/services/{name}/{replica}",
                     "service": name,
@@ -190,6 +203,7 @@ def main() -> None:
     logging.basicConfig(level=logging.INFO, format="%(message)s", stream=sys.stdout)
     agent = Agent(json.loads(Path(sys.argv[1]).read_text(encoding="utf-8")))
     metrics.serve(agent.config["port"], agent.metrics, {"/targets": agent.targets})
+    listening.serve(agent.config["checks_port"])
     for entry in agent.config["watched"]:
         service = Service(**entry["service"], replicas=0, drain_seconds=0, image="", pre_deploy=False)
         watch = Watch(agent.units, service, entry["hang_seconds"], float(agent.config["ready_seconds"]))

@@ -7,6 +7,7 @@ import glob
 import http.client
 import json
 import os
+import re
 import shutil
 import time
 from collections.abc import Iterator
@@ -30,11 +31,17 @@ LOCK = "/run/freehold-replicas.lock"
 LOCK_SECONDS = 120
 # The record of replicas, as this host last read it.
 REMEMBERED = "/var/lib/freehold/replicas.json"
+# Has a file for each singleton whose lock this host has. Without it, systemd does not start the replica.
+LOCKS = Path("/run/freehold-singletons")
+SINGLETONS = "freehold-singletons.service"
 HEALTH_TIMEOUT_SECONDS = 5
+# Before a replica stops, open calls get this long. The proxy cannot tell them from idle connections, which stay open.
+CALL_SECONDS = 2
 # A worker without a health check is ready when it has run for this long.
 STEADY_SECONDS = 5
 # Bits of `srv_admin_state` in HAProxy's answer to `show servers state` (its management guide, section 9.3).
 FORCED_MAINT, FORCED_DRAIN = 0x01, 0x08
+PASSED = ("L4OK", "L7OK")
 
 
 def remembered_spread() -> dict[str, Any]:
@@ -49,6 +56,13 @@ def remembered_spread() -> dict[str, Any]:
 def open_volumes() -> list[str]:
     """Return the volumes that services of this host may use. A copy that an operator has made there is none."""
     return sorted(one.stem for one in Path(VOLUME_SETTINGS).glob("*.json") if Path(VOLUMES, one.stem, "open").exists())
+
+
+def replica_cgroups(name: str) -> dict[int, str]:
+    """Return the folder of each replica of a service that has processes. This costs much less than asking systemd."""
+    # systemd puts the instances of a template into a slice with its name.
+    folders = glob.glob(f"/sys/fs/cgroup/system.slice/system-svc*.slice/svc-{name}@[1-9].service")
+    return {int(folder.rpartition("@")[2].removesuffix(".service")): folder for folder in folders}
 
 
 @contextmanager
@@ -81,11 +95,28 @@ class Service:
     is_task: bool = False
     # How long a replica may take to become ready, if that differs from the platform's time.
     start_seconds: int | None = None
+    is_singleton: bool = False
+    is_called: bool = False
 
     @property
     def is_web(self) -> bool:
         """Whether the host proxy sends requests to it."""
         return self.kind == "web"
+
+    @property
+    def is_proxied(self) -> bool:
+        """Whether the host proxy sends requests or calls to it."""
+        return self.is_web or self.is_called
+
+    @property
+    def has_lock(self) -> bool:
+        """Whether it is a singleton that runs on this host."""
+        return self.is_singleton and (LOCKS / self.name).exists()
+
+    @property
+    def standby(self) -> Path:
+        """The file that lets this host take the lock of a singleton. It names the image that the host keeps for it."""
+        return Path(HOME, self.name, "standby")
 
     @property
     def backend(self) -> str:
@@ -107,10 +138,8 @@ class Service:
         return f"{network}.{10 + replica}"
 
     def cgroups(self) -> dict[int, str]:
-        """Return the folder of each replica that has processes. This costs much less than asking systemd."""
-        # systemd puts the instances of a template into a slice with its name.
-        folders = glob.glob(f"/sys/fs/cgroup/system.slice/system-svc*.slice/svc-{self.name}@[1-9].service")
-        return {int(folder.rpartition("@")[2].removesuffix(".service")): folder for folder in folders}
+        """Return the folder of each replica that has processes."""
+        return replica_cgroups(self.name)
 
     def needs_changed_at(self) -> float:
         """Return when the one-off container got new needs, such as a database; 0 if it has none."""
@@ -196,8 +225,17 @@ class Units:
         run("systemctl", "daemon-reload", check=False)
         if os.path.exists(f"{NETWORKS}/svc-{name}.json"):
             run("podman", "network", "rm", "--force", f"svc-{name}")
+        if os.path.exists(f"{HOME}/{name}/standby"):
+            run("podman", "rm", "--ignore", "--volumes", f"{name}.standby")
         if os.path.exists(f"{HOME}/{name}"):
             shutil.rmtree(f"{HOME}/{name}")
+
+    def stand_by(self, service: Service) -> None:
+        """Let this host run a singleton when its turn comes. A container that never starts keeps the image here."""
+        options = ("--replace", f"--name={service.name}.standby", "--network=none", "--image-volume=ignore")
+        run("podman", "create", *options, service.image, "standby")
+        service.standby.write_text(service.image, encoding="utf-8")
+        self.start(SINGLETONS)
 
     def start(self, *units: str) -> None:
         """Start units in parallel, and return when all run or one has failed."""
@@ -249,6 +287,11 @@ class HostProxy(Haproxy):
             if row["pxname"] == service.backend and row["svname"].startswith("r")
         }
 
+    def serving(self, service: Service) -> bool:
+        """Return whether a replica has passed its check, and gets requests."""
+        servers = self.servers(service).values()
+        return any(row["status"].startswith("UP") and row["check_status"].startswith(PASSED) for row in servers)
+
     def held(self, service: Service) -> list[int]:
         """Return the replicas that a command has drained or put into maintenance, even if they are down.
 
@@ -283,14 +326,21 @@ class HostProxy(Haproxy):
         return service.name in self.keys("virt@draining")
 
     def wait_idle(self, service: Service, replicas: list[int], seconds: float) -> None:
-        """Return when the replicas have no more requests, or after the given time."""
-        wait_while(lambda: any(int(self.servers(service).get(one, {}).get("scur", 0)) for one in replicas), seconds)
+        """Return when the replicas have no more requests and calls, or after the given time."""
+        servers = [f"r{replica}" for replica in replicas]
+
+        def busy(backends: str) -> bool:
+            rows = (row for row in self.statistics("-1 4 -1") if re.fullmatch(backends, row["pxname"]))
+            return any(int(row["scur"]) for row in rows if row["svname"] in servers)
+
+        wait_while(lambda: busy(rf"replicas\.{service.name}"), min(seconds, CALL_SECONDS))
+        wait_while(lambda: busy(rf"{service.backend}(\..*)?"), seconds)
 
 
 def stop_after_last_request(units: Units, proxy: HostProxy, services: list[Service], surplus: list[str]) -> None:
     """Stop units of replicas. Replicas of the given services first finish their requests."""
     for service in services:
-        if service.is_web:
+        if service.is_proxied:
             replicas = [replica for replica in proxy.servers(service) if service.unit(replica) in surplus]
             for replica in replicas:
                 proxy.drain(service, replica)
@@ -324,7 +374,7 @@ def settle(units: Units, proxy: HostProxy, service: Service, what: Difference, r
     if what.missing:
         units.start(*map(service.unit, what.missing))
         for replica in what.missing:
-            if service.is_web:
+            if service.is_proxied:
                 # It may still be drained since it was last stopped.
                 proxy.undrain(service, replica)
             wait_ready(units, proxy, service, replica, ready_seconds)
@@ -361,7 +411,7 @@ def _problem(units: Units, proxy: HostProxy, service: Service, replica: int) -> 
         return problem
     if (server := proxy.servers(service).get(replica)) is None:
         raise FailedError(f"the host proxy has no server for replica {replica} of {service.name}")
-    if server["status"].startswith(("UP", "DRAIN")) and server["check_status"].startswith(("L4OK", "L7OK")):
+    if server["status"].startswith(("UP", "DRAIN")) and server["check_status"].startswith(PASSED):
         return ""
     return f"the host proxy sees replica {replica} as {server['status']} ({server['check_status']})"
 

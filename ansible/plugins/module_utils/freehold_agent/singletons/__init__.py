@@ -1,0 +1,1 @@
+"""Services that run once in the whole cluster."""

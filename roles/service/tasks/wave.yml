@@ -1,0 +1,13 @@
+---
+# All hosts finish this task before the next wave begins.
+- name: Start {{ __service_wave | join(', ') }}
+  freehold.platform.service_replicas:
+    state: "{{ __service_step }}"
+    services: "{{ __service_own }}"
+    images: "{{ __service_wave_images }}"
+    unrecorded: "{{ __service_wave }}"
+    declared: "{{ __service_own | items2dict('name', 'image') }}"
+    platform: "{{ __service_platform }}"
+  vars:
+    __service_own: "{{ __service_led | selectattr('name', 'in', __service_wave) }}"
+  when: __service_own | length > 0
