@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import shutil
 import subprocess
+import sys
 
 import pytest
 from ansible_collections.freehold.platform.plugins.filter.service_files import read_schedules
@@ -59,3 +60,10 @@ def test_only_another_time_makes_another_timer() -> None:
         read_schedules(one)[0]["timer"] for one in (service(), service(retries=2), service(cron="@weekly"))
     )
     assert first == same != other
+
+
+@pytest.mark.parametrize("zone", ["US/Eastern", "Asia/Calcutta", "Europe/Kiev", "CET"])
+def test_an_old_name_of_a_zone_is_known_on_any_controller(zone: str) -> None:
+    """Without PYTHONTZPATH, Python would also find the zones of this machine."""
+    code = f"from freehold.model.schedules import Schedule; print(Schedule('a', '', (), {zone.lower()!r}).zone)"
+    assert subprocess.check_output(["env", "PYTHONTZPATH=", sys.executable, "-c", code], text=True) == f"{zone}\n"
