@@ -21,6 +21,8 @@ PKI, OPENBAO = "/etc/freehold/pki", "/etc/freehold/openbao.json"
 PACKAGES, LISTS = "/etc/apt/apt.conf.d/52freehold-packages", "/var/lib/apt/lists"
 # A replica is crashing after this many restarts, until it has run for this long.
 CRASHES, STEADY_SECONDS = 3, 30
+# The ID of systemd's message that the kernel has killed a process of a unit because memory ran out.
+OUT_OF_MEMORY = "fe6faa94e7774663a0da52717891d8ef"
 OLD_DAYS = 7
 PENDING = "/usr/local/lib/freehold/pending-updates"
 PUBLIC_CERTIFICATE = "/etc/haproxy/public-certificate.json"
@@ -241,13 +243,26 @@ def crashing() -> dict[str, str]:
     }
 
 
+def memory_kills(service: str = "[a-z0-9-]+") -> dict[str, list[int]]:
+    """Return the times in the last day at which each container of a service lost a process for lack of memory.
+
+    The state of a unit forgets that at a restart, and never shows it for a child process.
+    """
+    options = ("--since=-24h", "--lines=1000", "--output=json", "--output-fields=UNIT")
+    found: dict[str, list[int]] = {}
+    for entry in map(json.loads, run("journalctl", *options, f"MESSAGE_ID={OUT_OF_MEMORY}", "_PID=1").splitlines()):
+        if unit := re.fullmatch(rf"svc-({service}([@.].+|-pre-deploy))\.service", entry["UNIT"]):
+            found.setdefault(unit[1], []).append(int(entry["__REALTIME_TIMESTAMP"]) // 10**6)
+    return found
+
+
 def status(shown: str, etcd_port: str, vip: str = "") -> dict[str, Any]:
     """Return the state of this host and its clusters. `shown` has UNIT:PACKAGE for each unit, with commas."""
     packages = dict(one.split(":") for one in shown.split(","))
     started = enabled()
     known = versions(started, packages)
     answers: dict[str, Any] = {"versions": known, "units": tell(units, started, [*packages])}
-    answers |= {"updates": tell(updates), "restart": tell(restart)}
+    answers |= {"updates": tell(updates), "restart": tell(restart), "memory_kills": tell(memory_kills)}
     answers["unconfigured"] = [store for store, file in STORES.items() if not os.path.exists(file)]
     if os.path.exists(SPREAD):
         with open(SPREAD, encoding="utf-8") as file:
@@ -307,6 +322,7 @@ def service(name: str, *needs: str) -> dict[str, Any]:
     """Return this host's replicas of a service, and its part of the needs. Each need is KIND:NAME."""
     listed = json.loads(run("systemctl", "list-units", "--output=json", f"svc-{name}@*"))
     answers: dict[str, Any] = {"replicas": {re.split("[@.]", one["unit"])[1]: one["sub"] for one in listed}}
+    answers["memory_kills"] = tell(memory_kills, name)
     for path in glob.glob(f"/etc/containers/systemd/freehold/svc-{name}@.container"):
         with open(path, encoding="utf-8") as file:
             answers["image"] = file.read().partition("\nImage=")[2].split()[0].partition("/")[2]

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import time
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
@@ -27,6 +26,7 @@ class ServiceStatus:
     needs: dict[str, str] = field(default_factory=dict)
     volumes: dict[str, str] = field(default_factory=dict)
     schedules: dict[str, str] = field(default_factory=dict)
+    memory_kills: list[str] = field(default_factory=list)
     problems: list[str] = field(default_factory=list)
 
 
@@ -51,11 +51,7 @@ def _described(needs: dict[str, Need], answers: status.Answers) -> dict[str, str
 def _last_run(run: dict[str, Any]) -> str:
     if not run["due"]:
         return "has not run yet"
-    return f"{run['result']} on {run['host']}, started {_utc(run['due'])}"
-
-
-def _utc(moment: float) -> str:
-    return time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(moment))
+    return f"{run['result']} on {run['host']}, started {status.utc(run['due'])}"
 
 
 def _volumes(service: dict[str, Any]) -> list[str]:
@@ -70,7 +66,7 @@ def _add_volume(found: ServiceStatus, name: str, answers: status.Answers) -> Non
         elif not one["is_current"]:
             found.problems.append(f"{host} runs with outdated files of the volume {name}")
         else:
-            times = [*map(_utc, one["backups"][:1] + one["backups"][-1:])]
+            times = [*map(status.utc, one["backups"][:1] + one["backups"][-1:])]
             backups = f"backups from {' to '.join(times)}" if times else "no backup"
             found.volumes[name] = f"{one['mb']} MB on {host}, {backups}"
     if found.volumes[name] == "unknown":
@@ -84,6 +80,7 @@ def summarise(service: dict[str, Any], answers: status.Answers) -> ServiceStatus
         images=sorted({one["image"] for one in answers.values() if one.get("image")}),
         replicas={host: units for host, units in _parts(answers, "replicas").items() if units},
         needs=_described(_needs(service), answers),
+        memory_kills=status.memory_kills(answers),
         problems=[f"{host}: {one['problem']}" for host, one in answers.items() if one.get("problem")],
     )
     found.problems += [
@@ -131,6 +128,7 @@ def show(inventory: str, name: str, *, as_json: bool) -> int:
             console.print(f"volume    {volume}: {text}")
         for schedule, text in found.schedules.items():
             console.print(f"schedule  {schedule}: {text}")
+        status.print_memory_kills(found.memory_kills)
         for problem in found.problems:
             console.print(f"wrong: {problem}")
     if all(one.get("problem") for one in answers.values()):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import shlex
+import time
 from collections.abc import Iterator
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
@@ -85,6 +86,7 @@ class Status:
     has_dead_mans_switch: bool = False
     backups: str = ""
     restarts: dict[str, list[str]] = field(default_factory=dict)
+    memory_kills: list[str] = field(default_factory=list)
     patches: list[str] = field(default_factory=list)
     idle_stores: list[str] = field(default_factory=list)
     skipped: dict[str, str] = field(default_factory=dict)
@@ -140,6 +142,7 @@ def summarise(inventory: str, variables: Answers, answers: Answers) -> Status:
         alert_receivers=[str(receiver["name"]) for receiver in first["alertmanager_receivers"] or []],
         has_dead_mans_switch=any(one.get(SWITCH) for one in variables.values()),
         backups=recovery_sheet.gap(first) or "at two places",
+        memory_kills=memory_kills(answers),
         skipped=_skipped(first["topology_state_dir"]),
     )
     if status.vip:
@@ -159,6 +162,33 @@ def summarise(inventory: str, variables: Answers, answers: Answers) -> Status:
         if state not in RUNNING
     ]
     return status
+
+
+def memory_kills(answers: Answers) -> list[str]:
+    """Return a line for each container in which the kernel has killed a process. The replica may be healthy again."""
+    lines = []
+    for host, answer in answers.items():
+        found = answer.get("memory_kills", {})
+        if isinstance(found, str):
+            lines.append(f"unknown on {host}: {found}")
+            continue
+        for name, times in sorted(found.items()):
+            often = f"{len(times)} times, last " * (len(times) > 1)
+            lines.append(f"{name} on {host}, {often}at {utc(max(times))}")
+    return lines
+
+
+def utc(moment: float) -> str:
+    """Return a time as `status` shows it."""
+    return time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(moment))
+
+
+def print_memory_kills(lines: list[str]) -> None:
+    """Print the result of memory_kills, and what helps."""
+    for line in lines:
+        console.print(f"killed for memory: {line}")
+    if lines:
+        console.print("Raise `memory_mb` of the service, or of the host. See docs/reference/memory.md")
 
 
 def _answer(answer: dict[str, Any]) -> dict[str, Any]:
@@ -363,6 +393,7 @@ def _print(status: Status) -> None:
     for name, text in lines.items():
         if text:
             console.print(f"{name:<22} {text}")
+    print_memory_kills(status.memory_kills)
     for name, reason in status.skipped.items():
         console.print(f"skipped: {name}: {reason}")
     for problem in status.problems:

@@ -248,3 +248,23 @@ def test_a_version_is_shown_where_the_platform_uses_the_package(
     monkeypatch.setattr(subprocess, "run", lambda *_, **__: installed)
     packages = dict(one.split(":") for one in status.SHOWN_UNITS.split(","))
     assert probe.versions([f"{started}.service"], packages) == ({"haproxy": "3.0.11"} if shown else {})
+
+
+def test_containers_that_were_killed_for_memory_are_named(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """They may run again, so the exit status stays 0. Only systemd can write these entries to a real journal."""
+    units = ("svc-blog@1", "svc-blog@1", "svc-blog.report.21", "svc-blog-pre-deploy", "svc-blog-web@2", "grafana")
+    entries = [{"UNIT": f"{unit}.service", "__REALTIME_TIMESTAMP": str(n * 60_000_000)} for n, unit in enumerate(units)]
+    monkeypatch.setattr(probe, "run", lambda *_: "\n".join(map(json.dumps, entries)))
+    assert list(probe.memory_kills("blog")) == ["blog@1", "blog.report.21", "blog-pre-deploy"]
+    answers = ANSWERS | {"ops1": ANSWERS["ops1"] | {"memory_kills": probe.memory_kills()}}
+    monkeypatch.setattr(status, "read", lambda inventory, hosts: status.summarise(inventory, hosts, answers))
+    monkeypatch.setattr(playbooks, "variables", lambda *_: HOSTS)
+    assert status.show("lab") == 0
+    assert re.findall("killed for memory: (.*)", capsys.readouterr().out) == [
+        "blog-pre-deploy on ops1, at 1970-01-01 00:03 UTC",
+        "blog-web@2 on ops1, at 1970-01-01 00:04 UTC",
+        "blog.report.21 on ops1, at 1970-01-01 00:02 UTC",
+        "blog@1 on ops1, 2 times, last at 1970-01-01 00:01 UTC",
+    ]
