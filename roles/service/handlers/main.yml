@@ -21,3 +21,9 @@
   ansible.builtin.group_by:
     key: roll_service
   when: __service_replicas.stale | length > 0
+
+# After a reload, systemd gives the kernel a slice's new limit only when a unit starts in it, or any property is set.
+- name: Apply the shared memory limit
+  ansible.builtin.command: systemctl set-property --runtime system-svc_shared.slice MemorySwapMax=0
+  changed_when: true
+  when: __service_written.changed_files | intersect(__service_slice | map(attribute='dest')) | length > 0

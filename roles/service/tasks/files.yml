@@ -8,4 +8,4 @@
     purge: "{{ __service_purge }}"
     absent: "{{ __service_absent }}"
   register: __service_written
-  notify: Restart the agents
+  notify: [Restart the agents, Apply the shared memory limit]
