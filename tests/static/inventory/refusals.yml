@@ -71,6 +71,9 @@ pki:
   - vars: {topology_certificate_renew_days: 0}
     says: ["topology_certificate_renew_days must be more than 0 (it is 0)"]
 firewall:
+  - change: {egress: ["192.0.2.49:6432", "10.89.2.0/25:80", "192.0.0.0/16:80"]}
+    says: ["`egress` cannot open a port of the platform's hosts",
+           "(orders-api has 192.0.2.49:6432, orders-api has 10.89.2.0/25:80)"]
   - vars: {topology_trusted_proxies: [cdn.example.com]}
     says: [topology_trusted_proxies must have IPv4 networks, (it has cdn.example.com)]
   - vars: {topology_controller_networks: [203.0.113.10, "2001:db8::/64", 203.0.113.0/33]}

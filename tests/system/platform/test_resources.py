@@ -1,0 +1,79 @@
+"""A service without limits that starts slowly, calls its own site, and has a schedule in a zone with an old name."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+
+import pytest
+
+from freehold_agent.services.limits import SHARED_SLICE
+from tests.support.commands import freehold
+from tests.support.needs import converge, inside, variables_file
+from tests.support.site import Site
+
+pytestmark = pytest.mark.slow("five minutes", "applications")
+
+SLICE = f"/sys/fs/cgroup/system.slice/{SHARED_SLICE}"
+ENTRY = {
+    "name": "roomy",
+    "image": "roomy",
+    "entrypoint": ["env"],
+    # Longer than service_ready_seconds.
+    "command": ["sh", "-c", "sleep 70 && exec python3 -m http.server --directory /tmp 8000"],
+    "start_seconds": 180,
+    "port": 8000,
+    "health": "/",
+    "memory_mb": 0,
+    "cpus": 0,
+    "egress": ["public"],
+    "schedules": [{"name": "nightly", "cron": "0 3 * * *", "timezone": "US/Eastern", "command": ["true"]}],
+}
+CONNECT = """
+import socket
+for target in {targets}:
+    with socket.socket() as line:
+        line.settimeout(2)
+        if not line.connect_ex(target):
+            print(*target, sep=":")
+"""
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _roomy(site: Site) -> Iterator[None]:
+    entry = ENTRY | {"archive": str(site.lab.state / "artifacts/orders.tar")}
+    variables = {"services": "{{ topology_order_services + added }}", "added": [entry]}
+    variables_file(site).write_text(json.dumps(variables), encoding="utf-8")
+    try:
+        converge()
+        yield
+    finally:
+        variables_file(site).unlink(missing_ok=True)
+
+
+def test_replicas_have_only_the_shared_limit(site: Site) -> None:
+    for host in site.groups["app"]:
+        assert site.ask(host, f"ls {SLICE}").count("svc-roomy@1.service") == 1
+        own = site.ask(host, "systemctl show --value --property=MemoryMax,CPUQuotaPerSecUSec svc-roomy@1")
+        assert own.split() == ["infinity"] * 2
+        assert site.ask(host, f"systemctl show --value --property=MemoryMax {SHARED_SLICE}").strip().isdigit()
+
+
+def test_status_names_a_replica_whose_child_was_killed(site: Site) -> None:
+    if "memory.max" not in site.ask(site.groups["app"][0], f"ls {SLICE}").split():
+        pytest.skip("with cgroups of version 1, the hosts of the lab enforce no memory limit")
+    leak = "import subprocess; print(subprocess.run(['tail', '/dev/zero']).returncode)"
+    assert inside(site, "roomy", leak) == "-9"
+    (line,) = json.loads(freehold("status", "roomy", "--json"))["memory_kills"]
+    assert line.startswith(f"roomy@1 on {site.groups['app'][0]}")
+
+
+def test_it_reaches_its_site_and_no_other_port_of_the_hosts(site: Site) -> None:
+    targets = [(address, port) for address in (site.vip, *site.addresses.values()) for port in (22, 443, 6432)]
+    edges = {site.vip, *(site.addresses[host] for host in site.groups["edge"])}
+    assert set(inside(site, "roomy", CONNECT.format(targets=targets)).split()) == {f"{one}:443" for one in edges}
+
+
+def test_its_timer_has_a_next_time(site: Site) -> None:
+    (timer,) = json.loads(site.ask(site.groups["app"][0], "systemctl list-timers --output=json 'svc-roomy.*'"))
+    assert timer["next"]
