@@ -8,7 +8,9 @@ argument_specs:
       - etcd stores which image a service runs. The inventory only sets the first one.
     options:
       service_ready_seconds:
-        description: Maximum number of seconds until a replica, or the one-off container before a deploy, is ready.
+        description: >-
+          Maximum number of seconds until a replica, or the one-off container before a deploy, is ready. A service can
+          have its own C(start_seconds).
         type: int
         default: 60
       service_announce_seconds:
