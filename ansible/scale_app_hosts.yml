@@ -28,6 +28,24 @@
     - role: host_proxy
     - role: service
 
+# If this fails, they move when the host stops.
+- name: Move the singletons away from departing app hosts
+  hosts: scale_leaving
+  <<: *play
+  ignore_unreachable: true
+  roles:
+    - role: topology
+  tasks:
+    - name: Give them to the other hosts
+      when: topology_services | selectattr('singleton') | length > 0
+      block:
+        - name: Wait until they run there
+          ansible.builtin.include_role: {name: service, tasks_from: leave}
+      rescue:
+        - name: Report that the host is removed anyway
+          ansible.builtin.debug:
+            msg: "{{ inventory_hostname }} could not hand over its singletons. They pause until it has stopped."
+
 - name: Update the list of app hosts on the edge hosts
   hosts: edge:&scale_staying
   <<: *play
@@ -42,7 +60,15 @@
   hosts: app:&scale_staying
   <<: *play
   max_fail_percentage: 0
+  roles:
+    - role: topology
   tasks:
+    - name: Update the hosts that get calls
+      ansible.builtin.include_role:
+        name: host_proxy
+        tasks_from: configure.yml
+      when: topology_services | selectattr('is_called') | length > 0
+
     - name: Update the existing app hosts
       ansible.builtin.include_role:
         name: service
