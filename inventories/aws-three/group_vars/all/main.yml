@@ -39,6 +39,8 @@ topology_controller_networks: [10.40.112.10/32]
 # This address carries no traffic. It marks the edge host that has the Elastic IP of the users. It is in the quarter
 # without a zone, so AWS gives it to no host.
 topology_vip: 10.40.12.30
+# The security groups allow calls between services from the start, so that a deploy needs no run of aws.yml.
+topology_calls: true
 # The name server of the VPC.
 topology_resolvers: [169.254.169.253]
 # Every host has a public address instead, behind its security groups.
