@@ -99,6 +99,26 @@ tests:
               dashboard: "/d/freehold-autoscaling"
               runbook: "docs/runbooks/ReplicasMissing.md"
               summary: "Missing replicas of the service orders-api: 2."
+  - name: "ReplicasMissing: one singleton runs on a host, and another on none"
+    interval: 15s
+    input_series:
+      - {series: 'freehold_singleton{instance="app1", job="replicas", service="beat", zone="a"}', values: '1x40'}
+      - {series: 'freehold_singleton{instance="app1", job="replicas", service="web", zone="a"}', values: '1x40'}
+      - {series: 'freehold_singleton{instance="app2", job="replicas", service="web", zone="b"}', values: '1x40'}
+      - {series: 'freehold_replicas_ready{instance="app1", job="replicas", service="beat", zone="a"}', values: '0x40'}
+      - {series: 'freehold_replicas_ready{instance="app1", job="replicas", service="web", zone="a"}', values: '0x40'}
+      - {series: 'freehold_replicas_ready{instance="app2", job="replicas", service="web", zone="b"}', values: '1x40'}
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: ReplicasMissing
+        exp_alerts:
+          - exp_labels:
+              service: "beat"
+              severity: "warning"
+            exp_annotations:
+              dashboard: "/d/freehold-autoscaling"
+              runbook: "docs/runbooks/ReplicasMissing.md"
+              summary: "Missing replicas of the service beat: 1."
   - name: "ReplicasMissing: new replicas become ready, surplus ones are removed"
     interval: 15s
     input_series:

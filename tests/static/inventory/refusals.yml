@@ -260,6 +260,13 @@ service:
   - change: {schedules: [{name: report, cron: "@daily", command: [date]}]}
     vars: {etcd_users: []}
     says: [etcd_users lacks the user schedules]
+  - change: {singleton: true}
+    vars: {etcd_users: []}
+    says: [etcd_users lacks the user singletons, "`singleton` of orders-api means one replica"]
+  - change: {calls: [nobody], after: [orders-api]}
+    says:
+      - "`calls` of orders-api must name services (it has nobody)"
+      - "`after` must not form a circle (it is orders-api after orders-api)"
   - change: {secrets: [no_such_secret]}
     says: [the secret no_such_secret is unknown or empty]
   - vars: {orders_hmac_key: ""}

@@ -68,6 +68,12 @@
   kind: tcp
   port: 9000
   publish: {port: 9001, allow: [192.0.2.0/24], connections: 9, idle_seconds: 9, tls: pass, proxy_protocol: true}
+- name: once
+  singleton: true
+  calls: {api: web}
+  after: [job]
+- name: job
+  kind: job
 - name: other
   volumes: ["data:/data"]
   needs:

@@ -115,6 +115,19 @@ own_services:
     command: [clean]
     task: {cron: "0 3 * * *", timezone: UTC}
 
+  - name: search
+    image: registry.example.com/search:1
+    memory_mb: 16
+    singleton: true
+    calls: [search, web]
+
+  - name: index
+    kind: job
+    image: registry.example.com/search:1
+    memory_mb: 16
+    calls: {engine: search}
+    after: [search]
+
   - name: mqtt
     kind: tcp
     image: registry.example.com/mqtt:2
