@@ -21,6 +21,13 @@ from freehold.lab.volumes import Volume
 STARTING_CPU_SHARES = 128
 STARTING_SECONDS = 150
 EXIT_CODES = Path("/run/libpod/exits")
+# A host gets nodes for this many loop devices, which it shares with this machine. Containers have their disks on them.
+LOOP_DEVICES = 256
+PRIVILEGES = (
+    *("--systemd=always", "--cgroupns=private", "--cap-add=all", "--cap-drop=SYS_TIME"),
+    *("--security-opt", "unmask=ALL", "--security-opt", "seccomp=unconfined"),
+    *("--device=/dev/loop-control", "--device-cgroup-rule=b 7:* rwm"),
+)
 
 
 @dataclass(frozen=True)
@@ -136,12 +143,11 @@ def create(lab: LabState, spec: HostSpec) -> None:
             # A reboot ends the container with a signal's status. `podman kill` and `podman stop` are not followed by a
             # restart.
             "--restart=on-failure",
-            *("--systemd=always", "--cgroupns=private", "--cap-add=all", "--cap-drop=SYS_TIME"),
+            *PRIVILEGES,
             *cgroups.placing(lab),
-            *("--security-opt", "unmask=ALL", "--security-opt", "seccomp=unconfined"),
             *(argument for key, value in labels.items() for argument in ("--label", f"freehold.{key}={value}")),
             *(argument for bind in binds for argument in ("--volume", bind)),
-            *(image, "/bin/sh", "-c", _boot_command()),
+            *(image, "/bin/sh", "-c", boot_command()),
         )
         root = Path(podman("mount", container).strip())
         _personalize(lab, root, spec)
@@ -219,7 +225,7 @@ def remove(lab: LabState, name: str) -> None:
     podman("rm", "--force", "--ignore", "--time", "0", container_of(lab, name))
 
 
-def _boot_command() -> str:
+def boot_command() -> str:
     """Return the command that prepares a container and then starts systemd in it.
 
     - podman mounts a tmpfs over the journal, which must outlive a power cut. So it is unmounted.
@@ -227,7 +233,8 @@ def _boot_command() -> str:
       its memory and limits of version 1 in /run/cgroup1.
     - In the first minutes, the host has a low CPU weight, so that running hosts still answer in time.
     """
-    steps = ["umount /var/log/journal"]
+    loops = f"for n in $(seq 0 {LOOP_DEVICES - 1}); do mknod -m 0600 /dev/loop$n b 7 $n; done"
+    steps = ["umount /var/log/journal", loops]
     if hybrid_cgroups():
         steps += [
             "mount -o remount,bind,rw /sys/fs/cgroup/cpu",

@@ -38,8 +38,8 @@ LOCKED = re.compile("Could not get lock|Unable to acquire|Failed to lock")
 STATUS = "${db:Status-Status} ${Package}\n"
 # No part of the platform restarts with these.
 DEBIAN = re.compile(
-    "ca-certificates|catatonit|chrony|curl|iproute2|iputils-ping|less|nftables|openssh-server|openssl|procps|"
-    "python3-cryptography|socat|sudo|uidmap|unattended-upgrades"
+    "ca-certificates|catatonit|chrony|curl|e2fsprogs|iproute2|iputils-ping|less|nftables|openssh-server|openssl|"
+    "procps|python3-cryptography|socat|sudo|uidmap|unattended-upgrades"
 )
 EXCLUDED = "/etc/apt/apt.conf.d/52freehold-packages"
 HEADER = "// Packages that unattended-upgrades leaves alone. Update them one host at a time."

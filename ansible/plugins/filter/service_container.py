@@ -6,6 +6,12 @@ import json
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from ansible_collections.freehold.platform.plugins.filter.service_confinement import (
+    TMPFS,
+    confinement,
+    container_of,
+    standard_options,
+)
 from ansible_collections.freehold.platform.plugins.filter.service_volumes import volume_options
 from ansible_collections.freehold.platform.plugins.filter.services import call_address
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.limits import unit_limits
@@ -13,35 +19,41 @@ from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.s
 from freehold.model.needs import KINDS
 from freehold.model.volumes import TEMPORARY
 
-TMPFS = "rw,nosuid,nodev,size=64m,mode=1777"
+FILES = "/etc/freehold/services/{}/files.json"
 FIRST_OPEN_PORT = 1024
 
 
 def container_options(service: Mapping[str, Any]) -> list[str]:
     """Return the options of `podman run`. The other words of `entrypoint` belong before the command."""
+    own = container_of(service)
     folders = sorted({folder.rstrip("/") for folder in service["writable"]} - {TEMPORARY})
+    has_low_ports = own.is_standard or 0 < int(service["port"]) < FIRST_OPEN_PORT
+    chosen = {"user": own.user, "stop-signal": own.stop_signal}
     return [
         *(f"--entrypoint={program}" for program in service["entrypoint"][:1]),
         *(f"--tmpfs={folder}:{TMPFS},tmpcopyup" for folder in folders),
         *volume_options(service),
         *(f"--add-host={name}:{service['gateway']}" for names in service["aliases"].values() for name in names),
-        *(["--sysctl=net.ipv4.ip_unprivileged_port_start=0"] if 0 < int(service["port"]) < FIRST_OPEN_PORT else []),
+        *["--sysctl=net.ipv4.ip_unprivileged_port_start=0"] * has_low_ports,
+        *(standard_options(own) if own.is_standard else []),
+        *(f"--{option}={value}" for option, value in chosen.items() if value),
+        *["--init"] * own.init,
+        *(f"--add-host={name}:{address}" for name, address in own.extra_hosts.items()),
+        # For the hook freehold_agent/host/container_disk.py.
+        *[f"--annotation=freehold.working_dir={own.working_dir}"] * bool(own.working_dir),
+        *[f"--annotation=freehold.files={FILES.format(service['name'])}"] * bool(own.files),
     ]
 
 
 def job_options(container: Mapping[str, Any]) -> list[str]:
-    """Return the options of `podman run` that confine a single run as service.container.j2 confines a replica.
+    """Return the options of `podman run` that give a single run what service.container.j2 gives a replica.
 
     `container` has the variables of that template.
     """
     service, needs = container["service"], container["needs"]
     return [
         f"--network=svc-{service['name']}",
-        f"--uidmap=0:{container['number']}000000:65536",
-        f"--gidmap=0:{container['number']}000000:65537",
-        "--group-add=65536",
-        *("--read-only", "--read-only-tmpfs=false", f"--tmpfs={TEMPORARY}:{TMPFS}"),
-        *("--cap-drop=all", "--security-opt=no-new-privileges", "--pids-limit=0"),
+        *(rule.option for rule in confinement(service, "0")),
         f"--stop-timeout={0 if service['task'] else service['drain_seconds']}",
         f"--volume={container['folder']}:/run/secrets:ro",
         *(f"--env-file={file}" for file in [*container["environments"], *([needs["file"]] if needs else [])]),

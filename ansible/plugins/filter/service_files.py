@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import base64
 import hashlib
 import json
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
+from pathlib import PurePosixPath
 from typing import Any
 
-from ansible_collections.freehold.platform.plugins.filter.service_container import job_options
+from ansible_collections.freehold.platform.plugins.filter.service_confinement import container_of
+from ansible_collections.freehold.platform.plugins.filter.service_container import FILES, job_options
 from ansible_collections.freehold.platform.plugins.filter.service_volumes import SETTINGS
 from ansible_collections.freehold.platform.plugins.filter.services import preferred_hosts, replica_network
 
@@ -24,7 +27,7 @@ HOME = "/etc/freehold/services"
 # 65,536 users from 1NNNR00000, and the one-off container has those from 1NNN000000. All share the 65,537 groups from
 # 1NNN000000; the last one can read secrets. Each container has a single range: with two, Podman would copy the image to
 # change its owners.
-SECRETS_GROUP = "1{number:03d}065536"
+ROOT_GROUP, SECRETS_GROUP = "1{number:03d}000000", "1{number:03d}065536"
 SPARE_FOLDER = "secrets-rotation"
 ONE_OFF_FOLDER = "pre-deploy"
 RUNNER_LINK = UNITS + "/multi-user.target.wants/svc-{}@1.service"
@@ -43,8 +46,14 @@ class Credentials:
         self, service: Mapping[str, Any], authority: str, own: Mapping[str, Secret]
     ) -> Iterator[dict[str, Any]]:
         """Yield its files for config_files."""
-        readable = {"group": SECRETS_GROUP.format(number=service["number"]), "mode": "0440"}
+        container = container_of(service)
+        mode = "0444" if container.is_standard else "0440"
+        readable = {"group": SECRETS_GROUP.format(number=service["number"]), "mode": mode}
         yield {"content": authority, "dest": f"{self.folder}/ca.crt", **readable}
+        # The folder is read-only, so a file of `files` needs something to be mounted on.
+        mounted = {PurePosixPath(one.path).name for one in container.files if one.is_among_secrets}
+        for name in sorted(mounted.difference(self.files)):
+            yield {"content": "", "dest": f"{self.folder}/{name}", **readable}
         for name, value in self.files.items():
             version = f" version={own[name].version}" if name in own else ""
             audit = f"delivered service={service['name']} secret={name}{version}"
@@ -78,6 +87,37 @@ def _credentials(
     return Credentials(f"{home}/{folder}", files, f"{home}/needs{'-pre-deploy' * one_off}.env", variables)
 
 
+def _folders(service: Mapping[str, Any], used: str) -> list[dict[str, Any]]:
+    """Return the folder of a service, and those with its secrets.
+
+    An entry point that drops root also drops the group that can read secrets. So with the standard confinement, all can
+    read them, and the folder above keeps the host's users out.
+    """
+    home = f"{HOME}/{service['name']}"
+    root, readers = (group.format(number=service["number"]) for group in (ROOT_GROUP, SECRETS_GROUP))
+    inner = [{"path": f"{home}/{folder}", "group": readers, "mode": "0750"} for folder in (used, ONE_OFF_FOLDER)]
+    if container_of(service).is_standard:
+        return [{"path": home, "group": root, "mode": "0750"}, *(one | {"mode": "0755"} for one in inner)]
+    # In this order, no secret is open for a moment when the confinement changes.
+    return [*inner, {"path": home}]
+
+
+def _delivered(service: Mapping[str, Any], own: Mapping[str, Secret]) -> list[dict[str, Any]]:
+    """Return the file from which a host makes the `files` of each container (freehold_agent/host/container_disk.py)."""
+    container, secrets = container_of(service), {name: one.value for name, one in own.items()}
+    files = [
+        {
+            "path": one.path,
+            "folder": one.folder,
+            "mode": one.mode,
+            "base64": base64.b64encode(one.data(secrets)).decode(),
+        }
+        for one in sorted(container.files, key=lambda one: one.path)
+    ]
+    content = json.dumps({"files": files}, indent=2) + "\n"
+    return [{"content": content, "dest": FILES.format(service["name"]), "mode": "0600", "secret": True}] * bool(files)
+
+
 def _job(container: Mapping[str, Any], image: str) -> dict[str, Any]:
     """Return the file from which a host starts single runs of a container (freehold_agent/jobs/container.py)."""
     service = container["service"]
@@ -94,6 +134,8 @@ def _job(container: Mapping[str, Any], image: str) -> dict[str, Any]:
         "drain_seconds": int(service["drain_seconds"]),
         "is_task": bool(service["task"]),
     }
+    if container_of(service).is_standard:
+        described["confinement"] = service["confinement"]
     dest = f"{HOME}/{service['name']}/{'owner' if container['one_off'] else 'user'}.json"
     return {"content": json.dumps(described, indent=2) + "\n", "dest": dest}
 
@@ -174,7 +216,9 @@ def service_files(
         home, unit = f"{HOME}/{name}", f"{QUADLETS}/svc-{name}"
         given, own = (needs or {}).get(name), current(stored or {}, name)
         settings = _lines(service["settings"]).replace("{gateway}", service["gateway"])
-        directories.append({"path": home})
+        directories += _folders(service, used)
+        files += (delivered := _delivered(service, own))
+        absent += [FILES.format(name)] * (not delivered)
         files += [
             {"src": "service.network.j2", "dest": f"{unit}.network", "vars": {"service": service}},
             {"content": settings, "dest": f"{home}/settings.env", "mode": "0640"},
@@ -198,13 +242,10 @@ def service_files(
                 "environments": shared,
                 "image": image,
                 "folder": got.folder,
-                "number": f"1{service['number']:03d}",
                 "one_off": folder != used,
             }
             purge.append(got.folder)
             absent += [] if got.variables else [got.environment]
-            group = SECRETS_GROUP.format(number=service["number"])
-            directories.append({"path": got.folder, "group": group, "mode": "0750"})
             files += got.entries(service, authority, own)
             files.append(_job(container, images[name]))
             if folder == used:
@@ -229,6 +270,16 @@ def secret_clashes(services: list[dict[str, Any]], stored: Mapping[str, Any], ne
             if name in names
         ]
     return found
+
+
+def missing_file_secrets(services: list[dict[str, Any]], stored: Mapping[str, Any]) -> list[str]:
+    """Return a message for each secret that `files` names, and that `service_secrets` lacks."""
+    return [
+        f"`files` of {service['name']} needs the secret {one.secret}: run `freehold secrets set {service['name']} {one.secret}`"
+        for service in services
+        for one in container_of(service).files
+        if one.secret and one.secret not in current(stored, service["name"])
+    ]
 
 
 def service_memory(services: list[dict[str, Any]]) -> int:
@@ -301,4 +352,4 @@ class FilterModule:
     def filters(self) -> dict[str, Any]:
         """Return them by name."""
         filters = (keeper_services, read_schedules, secret_clashes, service_files, service_memory, watched_services)
-        return {one.__name__: one for one in (*filters, singleton_services)}
+        return {one.__name__: one for one in (*filters, singleton_services, missing_file_secrets)}

@@ -115,6 +115,7 @@ __service_slice: >-
 __service_clashes: >-
   {{ __service_given.values() | map(attribute='clashes') | flatten
      + __service_here | freehold.platform.secret_clashes(service_secrets, __service_given) }}
+__service_missing_secrets: "{{ __service_here | freehold.platform.missing_file_secrets(service_secrets) }}"
 __service_refusals: "{{ topology_entries | freehold.platform.service_refusals(groups, topology_endpoints) }}"
 
 # freehold/model has the rules for entries. Those here are about the host, its secrets and etcd.
@@ -126,6 +127,8 @@ __service_rules:
     msg: "services: {{ topology_needs.problems | join('. ') }}."
   - that: __service_clashes | length == 0
     msg: "services: {{ __service_clashes | join('. ') }}. Remove one of them."
+  - that: __service_missing_secrets | length == 0
+    msg: "services: {{ __service_missing_secrets | join('. ') }}."
   - that: __service_empty_secrets | length == 0
     msg: >-
       services: the secret {{ __service_empty_secrets | join(', ') }} is unknown or empty.

@@ -41,7 +41,7 @@ WRONG = {
     "pre_deploy": ["migrate", ";", "true"],
 }
 # The model does not describe what these keys contain.
-RAW = {"settings": ["LEVEL"], "aliases": ["postgres"]}
+RAW = {"settings": ["LEVEL"], "aliases": ["postgres"], "extra_hosts": ["erp"]}
 # The roles that write files from entries, by a host that has them.
 FILES: dict[str, dict[str, object]] = {
     "app1": {
@@ -102,7 +102,7 @@ def _changes(entry: dict[str, Any]) -> list[tuple[Place, bool]]:
 def test_a_refusal_names_the_key(entry: dict[str, Any]) -> None:
     assert problems(entry) == []
     for place, is_name in _changes(entry):
-        key = place[0] if place[0] in ("settings", "aliases") else key_of(place).rpartition(".")[2]
+        key = place[0] if place[0] in RAW else key_of(place).rpartition(".")[2]
         for text in (*ENDS, *WHOLE, "\n"):
             found = problems(spoiled(entry, place, text, is_name=is_name))
             assert not found or any(re.search(rf"[`.]{key}`", one) for one in found), (place, text, found)

@@ -40,6 +40,7 @@ class Container:
     drain_seconds: int
     registry: str
     is_task: bool = False
+    confinement: str = "strict"
 
     @classmethod
     def of(cls, service: str, login: str, registry: str) -> Container:
@@ -102,7 +103,7 @@ class Container:
                 "After": f"svc-{self.service}-network.service",
                 "Delegate": "yes",
                 "KillMode": "mixed",
-                **unit_limits(self.memory_mb, self.cpus),
+                **unit_limits(self.memory_mb, self.cpus, self.confinement),
                 "TimeoutStopSec": self.drain_seconds + 10,
                 "ExecStop": remove,
                 "ExecStopPost": remove,

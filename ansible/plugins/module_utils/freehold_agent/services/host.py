@@ -151,6 +151,7 @@ class Service:
         files = [
             f"{QUADLETS}/svc-{self.name}.network",
             f"{QUADLETS}/svc-{self.name}@.container",
+            f"{HOME}/{self.name}/files.json",
             *glob.glob(f"{HOME}/{self.name}/*.env"),
             *glob.glob(f"{HOME}/{self.name}/secrets*/*"),
         ]

@@ -7,12 +7,12 @@ from __future__ import annotations
 SHARED_SLICE = "system-svc_shared.slice"
 
 
-def unit_limits(memory_mb: float, cpus: float) -> dict[str, object]:
+def unit_limits(memory_mb: float, cpus: float, confinement: str = "strict") -> dict[str, object]:
     """Return the settings of systemd for the keys `memory_mb` and `cpus`. 0 means no limit of its own."""
     return {
         **({"MemoryMax": f"{memory_mb}M"} if memory_mb else {"Slice": SHARED_SLICE}),
         "MemorySwapMax": 0,
         **({"CPUQuota": f"{int(cpus * 100)}%"} if cpus else {}),
         # Threads count too, and a large server has many.
-        "TasksMax": 512 if memory_mb else 4096,
+        "TasksMax": 512 if memory_mb and confinement == "strict" else 4096,
     }

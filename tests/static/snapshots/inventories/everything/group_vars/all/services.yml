@@ -145,6 +145,19 @@ own_services:
     port: 3000
     routes: [{host: wiki.example.com}]
     volumes: ["wiki:/srv/data", "themes:/srv/themes:ro"]
+    confinement: standard
+    user: "1000:1000"
+    working_dir: /srv/my wiki
+    init: true
+    stop_signal: SIGQUIT
+    read_only: true
+    cap_drop: [SETFCAP, SYS_CHROOT]
+    shm_mb: 128
+    disk_mb: 512
+    extra_hosts: {erp: 192.0.2.7}
+    files:
+      - {path: /etc/wiki/conf.d/site.conf, content: "title = Wiki\n", folder: /etc/wiki/conf.d}
+      - {path: /run/secrets/licence, base64: AAEC, mode: "0400"}
     waf: {mode: report}
     needs:
       postgres: {from: database}
