@@ -78,7 +78,8 @@ class _Runner(ExitStack):
             if topic in ALONE:
                 return ALONE[topic](current)
             env = env or self.enter_context(testing.lab("test", current, _layout(topic)))
-            result = testing.on_platform(topic, [*testing.IN_LAB, "tests/system/edge"], current, env, {TOPIC: topic})
+            folders = [*testing.IN_LAB, "tests/system/edge", "tests/system/applications"]
+            result = testing.on_platform(topic, folders, current, env, {TOPIC: topic})
             if not result.failed and _layout(following) == _layout(topic):
                 self.env = env
             return result

@@ -1,0 +1,1 @@
+"""Ordinary applications, deployed from Compose files in the style of their makers."""

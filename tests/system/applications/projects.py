@@ -1,0 +1,125 @@
+"""Copies of the projects in the folder `compose`, which tests deploy and change as their owners would."""
+
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import ssl
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+
+import httpx
+import yaml
+
+from freehold import paths
+from freehold.compose import record
+from freehold.sample.token import trust
+from tests.support.commands import freehold
+from tests.support.needs import converge
+from tests.support.site import Site
+from tests.system.applications import images
+
+SOURCES = Path(__file__).with_name("compose")
+# The files of each project have the first text wherever the second deploy changes something.
+FIRST, SECOND = "release-1", "release-2"
+DEPLOY_SECONDS = 1500
+
+
+class _ToAddress(httpx.HTTPTransport):
+    """Sends requests to one address, as a DNS record would. The certificate must be valid for the URL's host name."""
+
+    def __init__(self, address: str, context: ssl.SSLContext) -> None:
+        super().__init__(verify=context)
+        self._address = address
+
+    def handle_request(self, request: httpx.Request) -> httpx.Response:
+        url, extensions = request.url.copy_with(host=self._address), {"sni_hostname": request.url.host}
+        extensions = {**request.extensions, **extensions}
+        sent = httpx.Request(request.method, url, headers=request.headers, stream=request.stream, extensions=extensions)
+        return super().handle_request(sent)
+
+
+@dataclass
+class Project:
+    """A Compose project. `release` is that of its last deploy."""
+
+    site: Site
+    name: str
+    release: str = ""
+
+    @property
+    def domain(self) -> str:
+        """Return the host name that users open."""
+        return f"{self.name}.example.com"
+
+    @property
+    def folder(self) -> Path:
+        """Return the copy's folder. It is the same in each run, because the inventory records it as the source."""
+        return paths.cache_folder() / "applications" / self.site.lab.name / self.name
+
+    def deploy(self, release: str) -> None:
+        """Deploy the files of a release."""
+        shutil.rmtree(self.folder, ignore_errors=True)
+        shutil.copytree(SOURCES / self.name, self.folder, ignore=shutil.ignore_patterns("__pycache__"))
+        texts = {file: file.read_text("utf-8") for file in self.folder.rglob("*") if file.is_file()}
+        for file, text in texts.items():
+            file.write_text(text.replace(FIRST, release), "utf-8")
+        for image in set(re.findall(rf"{images.REPOSITORY}/(\w+)", "".join(texts.values()))):
+            images.build(image)
+        self._start()
+        self.release = release
+
+    def _start(self) -> None:
+        file = record.file_of(self.site.inventory)
+        if self.name not in record.owners(file):
+            # The lab remembers the services of an earlier run. Without this record, they would be another's.
+            keys = yaml.safe_load((self.folder / "compose.yaml").read_bytes())["services"]
+            with record.changed(file, self.name, [], {f"{self.name}-{key}": [] for key in keys}):
+                pass
+        print(
+            freehold("deploy", f"--compose={self.folder}", f"--domain={self.domain}", "--yes", seconds=DEPLOY_SECONDS)
+        )
+
+    def browser(self, seconds: float = 30) -> httpx.Client:
+        """Return a client without cookies for the project's domain."""
+        transport = _ToAddress(self.site.vip, trust(self.site.authority))
+        return httpx.Client(
+            base_url=f"https://{self.domain}", transport=transport, timeout=seconds, follow_redirects=True
+        )
+
+    def replicas(self) -> list[tuple[str, str]]:
+        """Return the key in the Compose file and the host of each running replica."""
+        return [
+            (key, host)
+            for host in self.site.groups["app"]
+            if self.site.lab.host(host).running
+            for key in re.findall(
+                rf"(?m)^{self.name}-(.+)-\d+$", self.site.ask(host, "sudo podman ps --format '{{.Names}}'")
+            )
+        ]
+
+    def volume_hosts(self) -> set[str]:
+        """Return the hosts that have the project's volumes."""
+        entries = record.read(record.file_of(self.site.inventory))[self.name]
+        names = {entry["name"] for entry in entries if entry.get("volumes")}
+        return {host for key, host in self.replicas() if f"{self.name}-{key}" in names}
+
+
+@contextmanager
+def removed_afterwards(site: Site, *names: str) -> Iterator[None]:
+    """Remove these projects in one converge, unless FREEHOLD_KEEP is set. Their data stays, as for any service."""
+    try:
+        yield
+    finally:
+        if not os.environ.get("FREEHOLD_KEEP"):
+            file = record.file_of(site.inventory)
+            for name in names:
+                shutil.rmtree(Project(site, name).folder, ignore_errors=True)
+                with record.changed(file, name, [], {}):
+                    pass
+            if record.owners(file).keys() <= set(names):
+                file.unlink()
+            converge()
