@@ -51,8 +51,8 @@
               `{{ service | default('') }}`). Name such a service, or leave canary out.
           - that: not canary | default(false) | bool or __deploy_webs | selectattr('singleton') | length == 0
             msg: >-
-              canary compares hosts, but {{ __deploy_webs | selectattr('singleton') | map(attribute='name') | join(', ') }}
-              runs on only one. Leave canary out.
+              canary compares hosts, but a singleton runs on only one (service is `{{ service | default('') }}`). Leave
+              canary out.
           - that: not canary | default(false) | bool or __deploy_hosts | length > 1
             msg: >-
               canary needs at least two hosts, because it compares them. The service is deployed only to

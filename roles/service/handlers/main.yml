@@ -1,7 +1,8 @@
 ---
 - name: Restart freehold-singletons
-  ansible.builtin.command: systemctl try-restart freehold-singletons
-  changed_when: true
+  ansible.builtin.systemd_service:
+    name: freehold-singletons
+    state: restarted
   listen: Restart the agents
   when:
     - __service_written.changed_files | intersect(__service_singletons_files[:2] | map(attribute='dest')) | length > 0

@@ -189,7 +189,8 @@ __service_agent_files:
     secret: true
 
 # The program that runs each singleton on one host. It reads its configuration again by itself.
-__service_singletons: "{{ __service_here | freehold.platform.singleton_services(groups, topology_service_network_prefix) }}"
+__service_singletons: >-
+  {{ __service_here | freehold.platform.singleton_services(groups, topology_service_network_prefix) }}
 __service_singletons_config: /etc/freehold/singletons.json
 __service_singletons_user: >-
   {{ 'singletons' | freehold.platform.login_name(__service_agent_password, topology_rotation) }}

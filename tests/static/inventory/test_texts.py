@@ -41,7 +41,7 @@ WRONG = {
     "pre_deploy": ["migrate", ";", "true"],
 }
 # The model does not describe what these keys contain.
-RAW = {"settings": ["LEVEL"], "aliases": ["postgres"], "extra_hosts": ["erp"]}
+RAW = {"settings": ["LEVEL"], "aliases": ["postgres"], "extra_hosts": ["erp"], "calls": ["api"]}
 # The roles that write files from entries, by a host that has them.
 FILES: dict[str, dict[str, object]] = {
     "app1": {

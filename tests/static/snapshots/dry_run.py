@@ -163,7 +163,8 @@ class DryRun:
                 self.engines[key].available_variables.update(variables)
 
     def include(self, task, hosts) -> None:
-        for item in task.loop or [None]:
+        items = self.engine(task, hosts[0]).template(task.loop) if task.loop else [None]
+        for item in items:
             chosen: dict[str, list[object]] = {}
             for host in hosts:
                 variables = self.engine(task, host).available_variables
@@ -174,6 +175,8 @@ class DryRun:
                     name = engine.template(task.args.get("name") or task.args.get("file") or task.args["_raw_params"])
                     chosen.setdefault(name, []).append(host)
             for name, some in chosen.items():
+                for host in some if isinstance(task.loop, str) else ():
+                    self.remember(host, {task.loop_control.loop_var: item}, is_new=True)
                 self.walk(included(self.play, task, name), some)
 
     def record(self, task, host, action, arguments) -> None:
