@@ -7,6 +7,9 @@ import re
 from freehold.compose.project import Project
 from freehold.compose.service import Service
 
+# nginx asks it only for a name in a variable, or with `resolve`.
+_ASKS_DOCKER = re.compile(r"(?s)\A(?=.*\b127\.0\.0\.11\b).*(_pass\s[^;\n]*\$|\sresolve\b|\bnameserver\s)")
+
 
 def of(service: Service, project: Project) -> dict[str, str]:
     """Return the service behind each host name."""
@@ -31,8 +34,8 @@ def _check_missing(service: Service, project: Project) -> None:
         if names := [name for name, value in service.environment.items() if other.is_named_in(name, value)]:
             service.notes.append(f"{', '.join(names)}: it has the address of {other.key}, which is {other.outcome}.")
     texts = [*service.environment.values(), *(one.get("content", "") for one in service.entry.get("files", []))]
-    if any(re.search(r"(?m)^[^#\n]*\b127\.0\.0\.11\b", text) for text in texts):
+    if any(_ASKS_DOCKER.search(re.sub(r"(?m)^\s*#.*", "", text)) for text in texts):
         service.problems.append(
-            "It uses Docker's name server 127.0.0.11, which replicas do not have. Remove that setting, and write the "
-            "names of services without variables, so that the program finds them as other programs do."
+            "It asks Docker's name server 127.0.0.11, but here the names of services are in /etc/hosts. Remove the "
+            "`resolver`, and write each name without a variable."
         )

@@ -38,7 +38,7 @@ def run(inventory: str, places: Sequence[Path], *, domain: str = "", check: bool
     if check:
         return 0
     if not yes:
-        _ask(plan)
+        _ask(plan.questions)
     state = playbooks.state_folder(inventory)
     folder = state / "compose" / plan.project
     with locked(folder.parent / ".lock"):
@@ -47,11 +47,13 @@ def run(inventory: str, places: Sequence[Path], *, domain: str = "", check: bool
         if report.differs(first, plan):
             print("The images declare volumes or ports, which change the plan.")
             _show(inventory, plan)
+            if not yes:
+                _ask([one for one in plan.questions if one not in first.questions])
         for one in plan.applications:
             one.entry["image"] = f"{plan.project}@{saved[one.key].digest}"
             one.entry["archive"] = record.archive(saved[one.key].archive.relative_to(state))
         _record(inventory, plan, file, is_validated=record.read(file) == known.projects)
-        converge.converge(inventory)
+        converge.converge(inventory, rerun=[one.name for one in plan.applications if one.is_job])
         for old in set(folder.glob("*.tar")) - {image.archive for image in saved.values()}:
             old.unlink()
     print(f"Deployed {plan.project}. Commit {paths.short(file)}. Next: {hint('status', inventory=inventory)}")
@@ -68,8 +70,8 @@ def _show(inventory: str, plan: Plan) -> None:
         raise UserError("Nothing is changed. Fix the lines marked STOP (docs/how-to/compose.md).")
 
 
-def _ask(plan: Plan) -> None:
-    for question in plan.questions:
+def _ask(questions: Sequence[str]) -> None:
+    for question in questions:
         if not sys.stdin.isatty():
             raise click.UsageError(f"{question} To agree, give --yes, or YES=1 with make.")
         if not click.confirm(question, err=True):

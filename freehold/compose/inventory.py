@@ -13,6 +13,7 @@ from freehold import paths
 from freehold.compose import record
 from freehold.controller import playbooks, specs
 from freehold.errors import UserError
+from freehold.model import public_names
 from freehold.service_data import secret_versions, service_numbers
 
 GRANTS = "service_compose_grants"
@@ -39,6 +40,8 @@ class Inventory:
     folders: Collection[Path] = ()
     # What a need can have without a grant, by the key of that grant. It lacks those that have no limit.
     quotas: Mapping[str, int] = field(default_factory=dict)
+    # The variables of an edge host that decide which names get a certificate.
+    edge: Mapping[str, Any] = field(default_factory=dict, repr=False)
 
     def files_of(self, project: str) -> list[str] | None:
         """Return the further Compose files of a project's last deploy, or None if that recorded none."""
@@ -50,7 +53,12 @@ class Inventory:
         file = record.file_of(name)
         projects = record.read(file)
         wanted = ("groups", "topology_services", "topology_url", "topology_state_dir", secret_versions.VARIABLE, GRANTS)
-        hosts = playbooks.variables(name, "app[0]:postgres[0]:rabbitmq[0]", "group_names", *wanted, *QUOTAS)
+        hosts = playbooks.variables(
+            name,
+            "app[0]:postgres[0]:rabbitmq[0]:edge[0]",
+            "group_names",
+            *dict.fromkeys((*wanted, *QUOTAS, *public_names.VARIABLES)),
+        )
         if not (found := _first(hosts, "app")):
             raise UserError(f"inventories/{name} has no host in the group app.")
         grants, stored = found[GRANTS] or [], found[secret_versions.VARIABLE] or {}
@@ -71,6 +79,7 @@ class Inventory:
             secrets_from_files=record.read(file, record.NAMES),
             folders=[Path(one).resolve() for one in (paths.inventory(name), found["topology_state_dir"]) if one],
             quotas=_quotas(_first(hosts, "postgres"), _first(hosts, "rabbitmq")),
+            edge={name: value for name, value in _first(hosts, "edge").items() if name in public_names.VARIABLES},
         )
 
 

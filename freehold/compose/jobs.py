@@ -67,14 +67,13 @@ def after(service: Service, project: Project) -> list[str]:
     if not service.is_job:
         # Compose starts them together, and the program waits or fails until the job has prepared its data.
         alike = [one for one in project.applications if one.is_job and one.source == service.source]
-        found += [one for one in alike if not _reaches(one, service, project)]
+        found += [one for one in alike if not _waits_for_its_image(one, project)]
     return list(dict.fromkeys(one.name for one in found))
 
 
-def _reaches(job: Service, service: Service, project: Project) -> bool:
-    """Return whether a job depends on a service that is no job. Waiting for such a job could close a circle."""
+def _waits_for_its_image(job: Service, project: Project) -> bool:
+    """Return whether a job depends on a service with its image that is no job. It then has to come after that."""
     reached, active = [job], project.active
     for one in reached:
         reached += [active[key] for key in one.dependencies if key in active and active[key] not in reached]
-    others = [one for one in reached if not one.is_job]
-    return any(one.source == service.source or one.dependencies for one in others)
+    return any(one.source == job.source and not one.is_job for one in reached)

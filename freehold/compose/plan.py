@@ -17,7 +17,7 @@ from freehold.compose.legacy import upgrade
 from freehold.compose.project import STANDARD, TITLES, Project, Store
 from freehold.compose.record import Owner
 from freehold.compose.service import Declared, Service
-from freehold.compose.texts import slug
+from freehold.compose.texts import short_name, slug
 from freehold.model.forms import NAME_PATTERN
 from freehold.model.services import text_problems
 
@@ -73,7 +73,7 @@ def make(
     """
     name, chosen = document.project, document.choice
     given = Fields(document.content, f"{chosen.files[0].name}: ").below("services")
-    services = [Service(key, f"{name}-{slug(key)}", given.below(key), document, name) for key in given.values]
+    services = [Service(key, short_name(name, key), given.below(key), document, name) for key in given.values]
     project = Project(name, services, inventory, domain or inventory.owners.get(name, Owner()).domain)
     plan = Plan(name, services, [], notes=[*chosen.notes], problems=[*chosen.problems], files=chosen.names)
     if document.boundary.has_refused:  # without the services, it cannot tell what is removed

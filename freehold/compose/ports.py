@@ -12,9 +12,10 @@ from freehold.compose.service import Service
 # SSH, mail, DNS, TLS, LDAP, databases, brokers and debuggers.
 NOT_HTTP = {
     *(21, 22, 25, 53, 110, 143, 389, 443, 465, 587, 636, 993, 995, 1025, 1433, 1883, 1935, 2222, 3306, 5005, 5432),
-    *(5672, 6379, 8443, 8883, 9092, 9229, 9443, 11211, 27017),
+    *(5672, 6379, 8443, 8883, 9092, 9229, 9443, 11211, 25565, 27017),
 }
-# The lower its position, the likelier a port is the one that users open.
+TLS = (443, 8443, 9443)
+# Among several ports, one of these is likely the one that users open.
 USUAL = (80, 8080, 3000, 8000)
 
 

@@ -11,6 +11,7 @@ from freehold.compose import files, labels, mounts, ports, proxy_files
 from freehold.compose.labels import Rule
 from freehold.compose.project import Project
 from freehold.compose.service import Service
+from freehold.compose.texts import read_text
 
 # These read the labels or variables of other containers through the Docker socket.
 DISCOVERING = r"traefik|caddy-docker-proxy|nginx-proxy"
@@ -33,7 +34,7 @@ def replace(project: Project) -> list[Proxied]:
     """Leave out the proxies that the edge replaces. Return their routes, and those for a proxy outside the file."""
     found = [Proxied(one, rule) for one in project.active.values() for rule in labels.rules(one, project.services)]
     for one in project.active.values():
-        program = next((name for name in (one.program, one.key) if re.fullmatch(f"{DISCOVERING}|{OTHERS}", name)), "")
+        program = _program(one)
         if not program or not one.may_be_replaced or one.extension.values.get("routes"):
             continue
         has_socket = any(mount.source.endswith(".sock") for mount in mounts.of(one))
@@ -45,17 +46,35 @@ def replace(project: Project) -> list[Proxied]:
         if not is_discovering and not config.has_tls and (program != "caddy" or config.is_plain):
             continue
         routes = [pair for host, rule in config.rules for pair in _behind(host, rule, project)]
+        if config.is_empty and not found:
+            routes = _of_dependency(one, project)
         is_routed = routes or found or any(other.extension.values.get("routes") for other in project.services)
-        if config.serves_files or not (is_routed or is_discovering):
+        if config.serves_files or not is_routed:
             does = "also serves files or PHP" if config.serves_files else "has no routing that Freehold can read"
             one.problems.append(f"It terminates TLS, which the edge does, but it {does}. {ADVICE}.")
-            one.outcome = "a proxy"
+            one.outcome = "a proxy that the edge cannot replace"
             continue
         one.outcome = "replaced by the edge"
         if routes and not project.previous:
             one.notes.append("The edge takes over its routes and TLS, but not its other settings, such as headers.")
         found += routes
     return [one for one in found if not one.service.outcome]
+
+
+def _program(service: Service) -> str:
+    """Return the proxy that a service is. For an image that the project builds, its last FROM counts."""
+    names = [service.program]
+    build = service.fields.below("build")
+    recipe = service.path(build.text("context")) / (build.text("dockerfile") or "Dockerfile")
+    if service.fields.values.get("build") and service.document.boundary.is_open(recipe.resolve()) and recipe.is_file():
+        names = re.findall(r"(?im)^\s*FROM\s+(?:--\S+\s+)*(?:\S*/)?([\w.-]+)", read_text(recipe))[-1:]
+    return next((name for name in names if re.fullmatch(f"{DISCOVERING}|{OTHERS}", name)), "")
+
+
+def _of_dependency(proxy: Service, project: Project) -> list[Proxied]:
+    """Return the route of a proxy whose settings are still to be written, if it depends on one service."""
+    behind = [project.active[key] for key in proxy.dependencies if key in project.active]
+    return [Proxied(behind[0], Rule())] if len(behind) == 1 else []
 
 
 def _behind(host: str, rule: Rule, project: Project) -> list[Proxied]:

@@ -30,6 +30,11 @@ class Config:
     has_tls: bool = False
     is_plain: bool = False
 
+    @property
+    def is_empty(self) -> bool:
+        """Return whether nothing was found."""
+        return self == Config()
+
 
 @dataclass
 class _Block:

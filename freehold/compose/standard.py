@@ -43,7 +43,7 @@ def fill(project: Project) -> None:
         one.entry |= {"name": one.name, "deploy_on_change": True, "confinement": "standard", "memory_mb": 0, "cpus": 0}
         one.entry |= program_keys.commands_and_limits(one) | keys.of_container(one) | ports.keys(one)
         keys.report(one)
-        settings.check_commands(one)
+        settings.hide_scripts(one)
     jobs.find(project, {one.service for one in proxied})
     volumes.fill(project)
     web.fill(project, proxied)

@@ -30,13 +30,22 @@ _SUPERUSER = re.compile(
     r"^\s*\\c(onnect)?\s|\bowner\s+to\b|\bgrant\s|\bfrom\s+(program\s+)?'/"
 )
 _EXTENSION = re.compile(r"(?i)create\s+extension\s+(?:if\s+not\s+exists\s+)?\\?\"?([\w-]+)")
+_CREATES = re.compile(
+    r"(?i)\bdb:(create|setup)\b|createdb|\becto\.(create|setup)|database:create|db_create\b|create database"
+)
 _AMQP = re.compile(r"(py)?amqp://\S+")
 
 
 def replace(project: Project) -> None:
     """Add the stores that become needs. A store never changes sides by itself, since its data would stay behind."""
     found = [(one, kind) for one in project.active.values() if (kind := _kind(one))]
-    found.sort(key=lambda pair: (not project.had_need(pair[1], pair[0].name), not pair[0].extension.text("replace")))
+    found.sort(
+        key=lambda pair: (
+            not project.had_need(pair[1], pair[0].name),
+            not pair[0].extension.text("replace"),
+            "cache" in pair[0].key,
+        )
+    )
     for service, kind in found:
         is_chosen = service.extension.text("replace") == kind or project.had_need(kind, service.name)
         if service.previous and not is_chosen:
@@ -107,15 +116,20 @@ def _differences(service: Service, kind: str, scripts: dict[str, bytes], project
 def _of_postgres(service: Service, scripts: dict[str, bytes], clients: list[Service]) -> Iterator[str]:
     for name, content in scripts.items():
         text = content.decode(errors="replace")
-        variables = (
-            set(re.findall(r"\$\{?([A-Z]\w+)", text)) & service.environment.keys() if name.endswith(".sh") else ()
-        )
+        named = set(re.findall(r"\$\{?([A-Z]\w+)", text)) & service.environment.keys() if name.endswith(".sh") else ()
         if not name.endswith((".sql", ".sh")) or files.text_of(content) is None:
             yield f"{name} is no plain text"
         elif _SUPERUSER.search(text) or not set(_EXTENSION.findall(text.lower())) <= set(FREE["extension"].split()):
             yield f"{name} needs a superuser"
-        elif set(variables) - {"POSTGRES_USER", "POSTGRES_DB"} or files.looks_secret(text):
+        elif set(named) - {"POSTGRES_USER", "POSTGRES_DB"} or files.looks_secret(text):
             yield f"{name} needs the container's variables or has a secret"
+    for one in clients:
+        # A variable without a value still shows what the program can do.
+        variables = {
+            name for name, value in (one.fields.pairs("environment") | one.environment).items() if value != "false"
+        }
+        if _CREATES.search(" ".join([*one.words("entrypoint"), *one.words("command"), *variables])):
+            yield f"{one.key} creates its database itself"
     databases = set()
     for one in clients:
         for name, value in one.environment.items():

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import codecs
+import hashlib
 import re
 from pathlib import Path
 
 from freehold.errors import UserError
 
 MAX_BYTES = 2**20
+MAX_NAME = 40
 
 
 def read_text(file: Path, *, is_yaml: bool = False) -> str:
@@ -31,3 +33,9 @@ def read_text(file: Path, *, is_yaml: bool = False) -> str:
 def slug(text: str) -> str:
     """Return a text in the letters that names of services may have."""
     return re.sub("[^a-z0-9]+", "-", text.lower()).strip("-")
+
+
+def short_name(*parts: str) -> str:
+    """Return the name of a service or a volume. One that is too long keeps its start, and gets a checksum."""
+    name = slug("-".join(parts))
+    return name if len(name) <= MAX_NAME else f"{name[:33].rstrip('-')}-{hashlib.sha256(name.encode()).hexdigest()[:6]}"

@@ -2,19 +2,17 @@
 
 from __future__ import annotations
 
-import hashlib
 import re
 from pathlib import Path, PurePosixPath
 
-from freehold.compose import files, mounts, program_keys
+from freehold.compose import build_context, files, mounts, program_keys
 from freehold.compose.fields import Fields
 from freehold.compose.mounts import Mount
 from freehold.compose.project import Project
 from freehold.compose.service import ONLY_LOCAL, Service
-from freehold.compose.texts import read_text, slug
+from freehold.compose.texts import short_name, slug
 from freehold.model.volumes import GROUP, TEMPORARY
 
-MAX_NAME = 40
 # Each container has its own, or needs none.
 _GIVEN = (TEMPORARY, "/dev/shm", "/etc/localtime", "/etc/timezone", "/dev/urandom", "/dev/random")  # noqa: S108
 _OF_HOST = re.compile(r"/|/(proc|sys|dev|run|etc|lib|boot|var/(run|log|lib/docker))(/.*)?")
@@ -97,12 +95,6 @@ def _fill(service: Service, project: Project, data: set[str]) -> list[tuple[str,
     return volumes
 
 
-def _name(*parts: str) -> str:
-    """Return a valid name. One that is too long keeps its start, and gets a checksum."""
-    name = slug("-".join(parts))
-    return name if len(name) <= MAX_NAME else f"{name[:33].rstrip('-')}-{hashlib.sha256(name.encode()).hexdigest()[:6]}"
-
-
 def _declaration(service: Service, mount: Mount) -> Fields:
     return Fields(service.document.content, "").below("volumes").below(mount.source if mount.kind == "volume" else "")
 
@@ -128,9 +120,9 @@ def _named(service: Service, mount: Mount, project: Project) -> str:
     known += [str(one.get("volume")) for one in project.inventory.grants if one["project"] == project.name]
     is_whole = declared.text("name") or declared.flag("external")
     return (
-        _name(name)
+        short_name(name)
         if is_whole and (name in known or name.startswith(f"{project.name}-"))
-        else _name(project.name, name)
+        else short_name(project.name, name)
     )
 
 
@@ -143,7 +135,7 @@ def _unnamed(service: Service, folder: str) -> list[tuple[str, Mount]]:
             f"Each replica has its own {folder}, and loses it when it stops. A named volume would stay."
         )
         return []
-    return [(_name(service.name, folder), Mount("volume", "", folder))]
+    return [(short_name(service.name, folder), Mount("volume", "", folder))]
 
 
 def _of_image(service: Service) -> list[str]:
@@ -151,7 +143,9 @@ def _of_image(service: Service) -> list[str]:
     before = [item.split(":")[:2] for item in service.previous.get("volumes", [])]
     declared = service.declared.volumes if service.declared else None
     return (
-        [folder for name, folder in before if name == _name(service.name, folder)] if declared is None else [*declared]
+        [folder for name, folder in before if name == short_name(service.name, folder)]
+        if declared is None
+        else [*declared]
     )
 
 
@@ -163,7 +157,7 @@ def _of_folder(service: Service, mount: Mount) -> str:
         else None
     )
     # A path outside the project differs between operators.
-    name = _name(service.project, *(relative.parts or ["folder"] if relative else Path(mount.source).parts[-2:]))
+    name = short_name(service.project, *(relative.parts or ["folder"] if relative else Path(mount.source).parts[-2:]))
     is_new = not any(item.startswith(f"{name}:") for item in service.previous.get("volumes", []))
     if is_new and service.document.boundary.is_open(source) and files.below(source):
         service.questions.append(
@@ -175,13 +169,13 @@ def _of_folder(service: Service, mount: Mount) -> str:
 
 def _is_code(service: Service, mount: Mount) -> bool:
     """Return whether a mount only repeats what the build has copied into the image."""
-    context, source = service.source.context, service.path(mount.source)
-    if not context or not source.is_relative_to(context) or not source.is_dir() or not service.source.recipe:
+    context, recipe, source = service.source.context, service.source.recipe, service.path(mount.source)
+    if not context or not recipe or not source.is_relative_to(context) or not source.is_dir():
         return False
-    if not service.document.boundary.is_open(source) or not service.document.boundary.is_open(service.source.recipe):
+    if not all(map(service.document.boundary.is_open, (source, recipe))):
         return False
-    is_copied = re.search(r"(?im)^\s*(COPY|ADD)\s", read_text(service.source.recipe))
-    return bool(is_copied) and (source == context or (files.is_too_large(source) and not _is_data(service, mount)))
+    is_copied = build_context.is_copied(source.relative_to(context), recipe, service.source.options)
+    return is_copied and (source == context or (files.is_too_large(source) and not _is_data(service, mount)))
 
 
 def _is_of_host(service: Service, mount: Mount) -> bool:

@@ -1,0 +1,58 @@
+"""Choose the service that users open, in a project without a proxy that says so."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+
+from freehold.compose import known_images, ports
+from freehold.compose.project import Project
+from freehold.compose.service import Service
+from freehold.compose.texts import slug
+
+# The later its name is in this list, the likelier a service is that one.
+NAMES = ("api|backend", "app|server|application", "web|www|webserver|frontend|client|ui", "nginx|proxy|caddy|gateway")
+_WORKER = re.compile("work|cron|beat|sched|queue|sidekiq")
+
+
+def is_private(service: Service, project: Project) -> bool:
+    """Return whether a service is a store, or a tool next to the application."""
+    is_alone = all(known_images.is_helper(one) or one.is_job for one in project.applications)
+    return known_images.is_helper(service) and not (project.domain and is_alone and known_images.is_tool(service))
+
+
+def choose(project: Project, free: Sequence[Service]) -> Service | None:
+    """Return one of the services without routes. Without a domain, it must have a port that is open to everybody."""
+    found = [one for one in free if not is_private(one, project)]
+    found = [one for one in found if project.domain or _is_open(one) or one.previous.get("routes")]
+    found.sort(key=lambda one: _rank(one, found), reverse=True)
+    if found[1:] and not project.previous and _rank(found[0], found)[:-1] == _rank(found[1], found)[:-1]:
+        found[0].questions.append(
+            f"Is {found[0].key} the service that users open? Otherwise give that one "
+            "`x-freehold: {routes: [{path: /}]}`."
+        )
+    return next(iter(found), None)
+
+
+def _http(service: Service) -> list[ports.Port]:
+    return [port for port in ports.published(service) if port.may_be_http]
+
+
+def _is_open(service: Service) -> bool:
+    return any(not port.is_local for port in _http(service))
+
+
+def _rank(service: Service, others: Sequence[Service]) -> tuple[int, ...]:
+    """Return what speaks for a service, the strongest sign first. The last one alone leaves a doubt."""
+    named = [index for index, names in enumerate(NAMES, 1) if re.search(rf"(^|[_-])({names})$", service.key)]
+    return (
+        bool(service.previous.get("routes")),
+        bool(_http(service)),
+        any(port.outside == "80" for port in _http(service)),
+        _is_open(service),
+        not _WORKER.search(service.key),
+        not any(service.key in one.dependencies and _http(one) for one in others),
+        max(named, default=0),
+        "port" in service.entry,
+        slug(service.key) in service.project or service.project in service.key,
+    )
