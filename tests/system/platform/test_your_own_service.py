@@ -1,4 +1,4 @@
-"""With one entry, any container becomes a service of the platform, as docs/tutorials/your-own-service.md describes."""
+"""With one entry, any container becomes a service of the platform, as docs/how-to/service-entry.md describes."""
 
 from __future__ import annotations
 
