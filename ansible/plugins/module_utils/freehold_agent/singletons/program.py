@@ -62,12 +62,15 @@ def held_workers() -> list[str]:
     return [file.name for file in LOCKS.glob("*") if file.read_text(encoding="ascii") == WORKER]
 
 
-def fence(name: str) -> None:
-    """Kill a singleton at once, and keep systemd from starting it again."""
-    LOGGER.error("%s: killing it, because another host can get its lock", name)
-    (LOCKS / name).unlink(missing_ok=True)
-    run("systemctl", "stop", "--no-block", f"svc-{name}@*.service", check=False)
-    run("systemctl", "kill", "--signal=KILL", f"svc-{name}@*.service", check=False)
+def fence(names: list[str]) -> None:
+    """Kill singletons at once, and keep systemd from starting them again."""
+    if not names:
+        return
+    for name in names:
+        (LOCKS / name).unlink(missing_ok=True)
+    for words in (["stop", "--no-block"], ["kill", "--signal=KILL"], ["stop"], ["reset-failed"]):
+        run("systemctl", *words, *(f"svc-{name}@*.service" for name in names), check=False)
+    LOGGER.error("killed %s, because other hosts can get the locks", ", ".join(names))
 
 
 class Keeper:
@@ -113,7 +116,7 @@ class Keeper:
                 if self._singletons or any(LOCKS.glob("*")):
                     self._lease = self._locks.renewed(self._lease)
                     locks = self._locks.all()
-                    self._fence_lost(locks)
+                    fence([name for name in held_workers() if name not in locks or locks[name].lease != self._lease])
                     if time.monotonic() < asked + LATE_SECONDS:
                         renewed = asked
                         notify_systemd("WATCHDOG=1")
@@ -124,11 +127,6 @@ class Keeper:
                     LOGGER.warning("etcd does not answer: %s", error)
                 was_reachable = False
             time.sleep(PAUSE_SECONDS)
-
-    def _fence_lost(self, locks: dict[str, Lock]) -> None:
-        for name in held_workers():
-            if name not in locks or locks[name].lease != self._lease:
-                fence(name)
 
     def _follow_all(self, locks: dict[str, Lock]) -> None:
         now = time.monotonic()
@@ -244,8 +242,7 @@ def main() -> None:
     logging.basicConfig(level=logging.INFO, format="%(message)s", stream=sys.stdout)
     command, file = sys.argv[1], Path(sys.argv[2])
     if command == "fence":
-        for name in held_workers():
-            fence(name)
+        fence(held_workers())
     elif command == "leave":
         leave(file)
     else:
