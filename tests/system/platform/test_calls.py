@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import time
+import uuid
 from collections import Counter
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -169,13 +170,13 @@ def test_only_the_listed_services_are_reached(site):
 
 
 def test_a_deploy_fails_no_call_and_runs_the_job_once(site, tmp_path):
+    version = uuid.uuid4().hex
     before, jobs = len(runs(site)), len(printed(site, "setup", "job reached"))
     with requests_work(site, "/front", "/caller/api/3306", "/caller/solo/3306", "/caller/front/3306"):
-        status, output = deploys.run("hidden,solo,setup,front", "calls", build(site, tmp_path, "second"))
+        status, output = deploys.run("hidden,solo,setup,front", "calls", build(site, tmp_path, version))
     assert status == 0, deploys.complaint(output)
-    assert {ask(site, path)[1].split()[-1] for path in ("/front", "/caller/api/3306", "/caller/solo/3306")} == {
-        "second"
-    }
+    for path in ("/front", "/caller/api/3306", "/caller/solo/3306"):
+        assert ask(site, path)[1].endswith(version)
     assert len(printed(site, "setup", "job reached")) == jobs + 1
     assert (len(runs(site)), len(hosts_of(site, "front"))) == (before + 1, 1)
 
