@@ -33,7 +33,7 @@ def _user(value: object) -> str:
     user = forms.text(f"({_ACCOUNT}(:{_ACCOUNT})?)?", "").read(value)
     if any(part.isdecimal() and int(part) >= IDS for part in user.split(":")):
         raise ValueError(value)
-    return user
+    return str(user)
 
 
 def _capability(pattern: str) -> Form:

@@ -80,6 +80,8 @@ class File(Section, frozen=True):
             yield f"{place} must have exactly one of `content`, `base64` and `secret`"
         if self.folder and PurePosixPath(self.folder) not in path.parents:
             yield f"{place.at('folder')} must be a folder above it (it is {forms.visible(self.folder)})"
+        elif self.folder and SECRETS.is_relative_to(self.folder):
+            yield f"{place.at('folder')} would hide {SECRETS}: remove it"
         if SECRETS.is_relative_to(path) or (self.is_among_secrets and path.parent != SECRETS):
             yield f"{place} needs another path: {SECRETS} is a folder, and has no folders in it"
         elif self.is_among_secrets and path.name in _OF_PLATFORM:

@@ -275,7 +275,8 @@ def secret_clashes(services: list[dict[str, Any]], stored: Mapping[str, Any], ne
 def missing_file_secrets(services: list[dict[str, Any]], stored: Mapping[str, Any]) -> list[str]:
     """Return a message for each secret that `files` names, and that `service_secrets` lacks."""
     return [
-        f"`files` of {service['name']} needs the secret {one.secret}: run `freehold secrets set {service['name']} {one.secret}`"
+        f"`files` of {service['name']} needs the secret {one.secret}: "
+        f"run `freehold secrets set {service['name']} {one.secret}`"
         for service in services
         for one in container_of(service).files
         if one.secret and one.secret not in current(stored, service["name"])

@@ -7,10 +7,12 @@ __service_gateways: >-
      | map('community.general.dict_kv', 'gateway') }}
 # The services of this host, each with its number of replicas here. Until the record in etcd is read, that is the
 # minimum.
-__service_here: >-
+__service_placed: >-
   {{ __service_all | zip(__service_gateways) | map('combine') | selectattr('hosts', 'in', group_names)
      | freehold.platform.placed(groups, inventory_hostname, (__service_recorded | default({})).replicas | default({}),
               (__service_recorded | default({})).away | default([])) }}
+# Modules write their arguments to the journal, so they do not get the content of files.
+__service_here: "{{ __service_placed | map('combine', {'files': []}) | list }}"
 
 __service_schedules: >-
   {{ dict(__service_here | map(attribute='name') | zip(__service_here | map('freehold.platform.read_schedules'))) }}
@@ -70,7 +72,7 @@ __service_pre_deploy_images: "{{ __service_images }}"
 __service_fetched: >-
   {{ __service_images.values() | select | unique | sort | map('regex_replace', '^', __service_registry ~ '/') | list }}
 __service_tree: >-
-  {{ __service_here | freehold.platform.service_files(__service_images, __service_pre_deploy_images,
+  {{ __service_placed | freehold.platform.service_files(__service_images, __service_pre_deploy_images,
      dict(__service_secret_names | zip(__service_secret_values)),
      lookup('ansible.builtin.file', __service_authority, rstrip=false) if __service_authority is file else '',
      step=topology_rotation.step | default(''), needs=__service_given, stored=service_secrets) }}
@@ -115,7 +117,7 @@ __service_slice: >-
 __service_clashes: >-
   {{ __service_given.values() | map(attribute='clashes') | flatten
      + __service_here | freehold.platform.secret_clashes(service_secrets, __service_given) }}
-__service_missing_secrets: "{{ __service_here | freehold.platform.missing_file_secrets(service_secrets) }}"
+__service_missing_secrets: "{{ __service_placed | freehold.platform.missing_file_secrets(service_secrets) }}"
 __service_refusals: "{{ topology_entries | freehold.platform.service_refusals(groups, topology_endpoints) }}"
 
 # freehold/model has the rules for entries. Those here are about the host, its secrets and etcd.

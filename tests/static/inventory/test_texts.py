@@ -22,6 +22,7 @@ from freehold.model import images
 from freehold.model.schema import json_schema
 from freehold.model.service import Service
 from freehold.model.services import read_services
+from freehold.service_data.secret_versions import GIVEN, Secret
 from tests import ROOT
 from tests.static.inventory.conftest import Inventory, run_playbook
 from tests.support.texts import ENDS, ENTRIES, MARK, WHOLE, Place, key_of, places, spoiled
@@ -173,7 +174,13 @@ def rendered(tmp_path_factory: pytest.TempPathFactory) -> dict[str, dict[str, st
     inventory.hosts["volumes"] = {"hosts": {"app1": {}}}
     inventory.everywhere["external"] = EXTERNAL
     (folder / "action_plugins").symlink_to(Path(__file__).with_name("actions"))
-    given = {"variants": variants, "wrong": WRONG, "memory_mb": 10**6}
+    version = [Secret(1, GIVEN, "", "", "value").stored()]
+    stored = {
+        entry["name"]: {one["secret"]: version for one in entry.get("files", []) if "secret" in one}
+        for entries in variants.values()
+        for entry in entries
+    }
+    given = {"variants": variants, "wrong": WRONG, "memory_mb": 10**6, "service_secrets": stored}
     (folder / "variants.yml").write_text(secrets.as_yaml(given), "utf-8")
     plays = [play for name, entries in variants.items() for play in _plays(name, folder, [e["name"] for e in entries])]
     check = {"preflight": {"roles": ["service"], "variables": {"services": ["{{ wrong }}"]}}}

@@ -17,4 +17,5 @@ service_echo:
   egress: []
   command: [python3, -m, http.server, "8070", --directory, /tmp]
   routes: []
+service_standard: {confinement: standard, user: root, disk_mb: 32, files: [{path: /etc/echo.conf, content: delivered}]}
 services: ["{{ service_echo }}"]

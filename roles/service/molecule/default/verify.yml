@@ -330,6 +330,47 @@
         that: __service_replicas.stale == ['echo']
         quiet: true
 
+    - name: Change to the standard confinement, with a file
+      ansible.builtin.include_role:
+        name: service
+      vars:
+        services: "{{ [service_echo | combine(service_standard)] }}"
+
+    - name: Restart both replicas
+      ansible.builtin.command: systemctl restart svc-echo@1 svc-echo@2
+      changed_when: true
+
+    - name: Check that root can write anywhere up to the size of its disk, and that another user can read the secrets
+      ansible.builtin.command: "{{ service_container }} sh -c {{ item.script | quote }}"
+      changed_when: false
+      register: service_script
+      failed_when: item.prints not in service_script.stdout + service_script.stderr
+      loop:
+        - {script: touch /x /etc/x /run/x /dev/shm/x && chown 33 /x && echo written, prints: written}
+        - {script: head -c 40M /dev/zero >/large, prints: No space left}
+        - {script: rm /large; touch /run/secrets/x, prints: Read-only file system}
+        - {script: setpriv --reuid=33 --regid=33 --clear-groups cat /run/secrets/ca.crt, prints: BEGIN CERTIFICATE}
+        - {script: cat /etc/echo.conf, prints: delivered}
+        - {script: cat /proc/1/status, prints: "CapBnd:\t00000000800405fb"}
+
+    - name: Check that other users of the host still cannot read the secrets
+      ansible.builtin.command: runuser -u nobody -- cat /etc/freehold/services/echo/secrets/orders_hmac_key
+      changed_when: false
+      register: service_read
+      failed_when: "'Permission denied' not in service_read.stderr"
+
+    - name: Change only the file
+      ansible.builtin.include_role:
+        name: service
+      vars:
+        services: "{{ [service_echo | combine(service_standard, {'files': service_changed})] }}"
+        service_changed: [{path: /etc/echo.conf, content: changed}]
+
+    - name: Check that the replicas are marked for replacement because of the file
+      ansible.builtin.assert:
+        that: __service_replicas.stale == ['echo']
+        quiet: true
+
     - name: Restart freehold-replicas all the time, so that it looks for missing replicas
       ansible.builtin.command: >-
         systemd-run --unit=service-verify-keeper

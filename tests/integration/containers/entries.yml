@@ -1,0 +1,77 @@
+---
+# `image` is one that test_containers.py adds.
+- {name: strict, command: &idle [sleep, infinity], drain_seconds: 0, files: [{path: /etc/app.conf, content: strict}]}
+- name: plain
+  confinement: standard
+  image: with-volumes
+  command: [sh, -c, mkdir -p /app/cache && exec sleep infinity]
+  pre_deploy: [sh, -c, mkdir /app && gosu nobody cat /etc/app.conf /run/secrets/KEY]
+  replicas: 2
+  drain_seconds: 0
+  disk_mb: 64
+  shm_mb: 8
+  volumes: ["uploads:/srv/my files"]
+  writable: [/my cache]
+  needs: {postgres: {}}
+  extra_hosts: {erp.example.com: 192.0.2.7}
+  files:
+    - {path: /etc/app.conf, content: "{{ kept }} $as %it is\n"}
+    - {path: /usr/local/bin/start, content: "#!/bin/sh\necho started", mode: "0755"}
+    - {path: "/new, odd: folder/bytes", base64: AP8K}
+    - {path: /etc/nginx/sites-enabled/a/b.conf, content: b, folder: /etc/nginx/sites-enabled}
+    - {path: /srv/my files/in-volume, content: inside}
+    - {path: /run/secrets/other-name, secret: KEY}
+- name: switch-user
+  confinement: standard
+  entrypoint: [sh, -c, '[ "$(id -u)" = 0 ] && exec setpriv --reuid=1000 "$@"; exec "$@"', start]
+  command: *idle
+  drain_seconds: 0
+- name: chosen
+  confinement: standard
+  image: with-volumes
+  command: [sh, -c, "trap 'echo quit >/data/stopped; exit' QUIT; while sleep 0.1; do :; done"]
+  volumes: ["chosen:/data"]
+  user: "1000:2000"
+  working_dir: /not/in image
+  init: true
+  stop_signal: quit
+  read_only: true
+  cap_drop: [all]
+  cap_add: [CAP_CHOWN]
+  disk_mb: 32
+- {name: missing, confinement: standard, command: [no-such-program]}
+- {name: annotated, image: annotated, command: *idle, drain_seconds: 0}
+- name: nginx
+  confinement: standard
+  command: [nginx, -g, daemon off;]
+  stop_signal: SIGQUIT
+  files:
+    - path: /etc/nginx/sites-enabled/own
+      folder: /etc/nginx/sites-enabled
+      content: "server { listen 80; access_log /dev/stdout; return 200 delivered; }"
+- {name: apache, confinement: standard, command: [apache2ctl, -DFOREGROUND], drain_seconds: 0}
+- name: mariadb
+  confinement: standard
+  volumes: ["database:/data"]
+  command:
+    - sh
+    - -ec
+    - |
+      install -d -o mysql /run/mysqld
+      chown -R mysql: /data
+      test -d /data/mysql || gosu mysql mariadb-install-db --datadir=/data
+      exec gosu mysql mariadbd --datadir=/data
+- name: celery
+  confinement: standard
+  working_dir: /app
+  command: [python3, -m, celery, --app=jobs, worker, --uid=nobody, --concurrency=2]
+  files:
+    - path: /app/jobs.py
+      content: |
+        from celery import Celery
+        folders = {"data_folder_in": "/var/tmp", "data_folder_out": "/var/tmp", "control_folder": "/tmp/control"}
+        app = Celery(broker="filesystem://", backend="file:///tmp", broker_transport_options=folders)
+
+        @app.task
+        def add(a, b):
+            return a + b
