@@ -274,6 +274,7 @@ def optional_access(port: Ports) -> list[Row]:
             _row("edge", "edge", [port["public_certificate"]], "public certificate"),
         ),
         ("haproxy_http3", _row("any", "edge", [port["https"]], "HTTP/3", protocol="udp")),
+        ("topology_has_trusted_database", _row("app", "postgres", [port["postgres"]], "databases without a login")),
         ("topology_dns_zone", _row("any", "edge", [53], "name server")),
         ("topology_dns_zone", _row("any", "edge", [53], "name server", protocol="udp")),
         ("topology_bgp_address", _row("any", "edge", [3784, 4784], "BFD", protocol="udp")),

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from freehold.model import credentials, passwords, resources
+from freehold.model import credentials, passwords, resources, trusted
 from freehold.model.need import Platform
-from freehold.model.needs import bucket, login, valkey
+from freehold.model.needs import bucket, login, postgres, valkey
 from freehold.model.services import OF_RESOURCES, as_consumer, read_service, read_services
 from freehold.service_data.secret_versions import current
 
@@ -55,6 +55,8 @@ class FilterModule:
             *(all_needs, external_needs, needs_given),
             *(resources.needs_clashes, resources.has_passwords, resources.unused_data),
             *(passwords.needs_password, passwords.needs_users),
+            *(trusted.trusted_stores, trusted.trusted_ports, trusted.trusted_passwords, trusted.trusted_logins),
+            postgres.member_databases,
             *(valkey.own_valkeys, login.needs_clients, bucket.bucket_keys, bucket.bucket_quotas),
         )
         return {one.__name__: one for one in filters}

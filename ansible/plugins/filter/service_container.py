@@ -17,6 +17,7 @@ from ansible_collections.freehold.platform.plugins.filter.services import call_a
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.limits import unit_limits
 
 from freehold.model.needs import KINDS
+from freehold.model.trusted import trusted_ports
 from freehold.model.volumes import TEMPORARY
 
 FILES = "/etc/freehold/services/{}/files.json"
@@ -75,7 +76,7 @@ def called_hosts(service: Mapping[str, Any], own_address: str = "") -> dict[str,
 def alias_ports(service: Mapping[str, Any], ports: Mapping[str, int]) -> list[list[int]]:
     """Return the usual port of each need with an alias, and the port of the host proxy that it leads to."""
     aliased = (need.usual_port for kind, need in KINDS.items() if need.usual_port and kind in service["aliases"])
-    return [[usual, ports[own]] for usual, own in aliased]
+    return [[usual, ports[own]] for usual, own in aliased if usual not in trusted_ports(service)]
 
 
 def unit_words(words: Iterable[object]) -> str:

@@ -21,6 +21,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.pki.served import outdated
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.postgres.patroni import Patroni
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import wait_for
+from ansible_collections.freehold.platform.plugins.module_utils.postgres_init import NewDatabase, ScriptError
 from ansible_collections.freehold.platform.plugins.module_utils.postgres_sessions import OPTIONS
 from ansible_collections.freehold.platform.plugins.module_utils.systemd_units import Unit, enable
 
@@ -79,7 +80,8 @@ options:
   databases:
     description: >-
       Databases, each with C(name), C(owner), C(users) and C(extensions). With C(keep_owner), an existing one of another
-      owner is refused.
+      owner is refused. C(owner_connections) limits the sessions of the owner. A new database gets its name only when
+      its scripts in C(init) have run. If one fails, so does the module with C(is_awaited). Otherwise it warns.
     type: list
     elements: dict
   patient_owners:
@@ -103,6 +105,10 @@ successor: {description: The member that this one made the primary. Otherwise em
 UNIT = Unit("patroni.service")
 SOCKET = "/var/run/postgresql"
 SPARE = "_rotation"
+# The end of a database's name while its init scripts run. No need has such a name.
+UNFINISHED = "_init"
+# A setting of a role that shows that its connection limit is the platform's, and was not set by hand.
+LIMIT_MARK = "freehold.connections"
 # Migrations hold their lock in an idle transaction while another connection works. Keycloak's do.
 IDLE, OWNERS_IDLE = "idle_in_transaction_session_timeout", "3600s"
 # Patroni reloads in its next loop, and waits a second for PostgreSQL.
@@ -466,16 +472,71 @@ class Databases:
             self._access(cursor, "template1", [monitor])
             for database in self._module.params["databases"]:
                 name, owner = database["name"], database["owner"]
+                if database["keep_owner"]:
+                    self._limit(cursor, owner, database["owner_connections"])
+                if name not in owners and database["init"]:
+                    continue
                 if name not in owners:
                     self._change(cursor, f"created the database {name}", f'CREATE DATABASE "{name}" OWNER "{owner}"')
                 elif owners[name] != owner:
                     self._change(cursor, f"changed the owner of {name}", f'ALTER DATABASE "{name}" OWNER TO "{owner}"')
                 self._access(cursor, name, [*database["users"], monitor])
         for database in self._module.params["databases"]:
-            if database["name"] in owners or not self._module.check_mode:
-                with self._session(database["name"]) as cursor:
-                    self._grants(cursor, database)
-                    self._extensions(cursor, database["name"], database["extensions"])
+            if database["name"] in owners or not (self._module.check_mode or database["init"]):
+                self._equip(database["name"], database)
+        for database in self._module.params["databases"]:
+            if database["name"] not in owners and database["init"]:
+                self._create_with_scripts(database, owners)
+
+    def _equip(self, name: str, database: dict[str, Any]) -> None:
+        with self._session(name) as cursor:
+            self._grants(cursor, database)
+            self._extensions(cursor, name, database["extensions"])
+
+    def _create_with_scripts(self, database: dict[str, Any], owners: dict[str, str]) -> None:
+        """Create a database under another name and fill it, so that a service never finds half of it."""
+        name, owner, unfinished = database["name"], database["owner"], database["name"] + UNFINISHED
+        self._did.append(f"created the database {name} with its init scripts")
+        if self._module.check_mode:
+            return
+        password = next(user["password"] for user in self._module.params["users"] if user["name"] == owner)
+        if owners.get(unfinished) == owner:
+            self._drop(unfinished)
+        with self._session("postgres") as cursor:
+            cursor.execute(f'CREATE DATABASE "{unfinished}" OWNER "{owner}"')
+            self._access(cursor, unfinished, [*database["users"], self._module.params["monitor"]])
+            programs = f"/usr/lib/postgresql/{cursor.connection.server_version // 10000}/bin"
+        self._equip(unfinished, database)
+        try:
+            NewDatabase(unfinished, owner, password, database["extensions"]).fill(database["init"], programs)
+        except ScriptError as error:
+            self._drop(unfinished)
+            message = f"the database {name} was not created. Its init script {error}"
+            if database["is_awaited"]:
+                raise ApiError(message) from error
+            self._module.warn(message)
+            return
+        with self._session("postgres") as cursor:
+            cursor.execute("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = %s", (unfinished,))
+            cursor.execute(f'ALTER DATABASE "{unfinished}" RENAME TO "{name}"')
+
+    def _drop(self, name: str) -> None:
+        with self._session("postgres") as cursor:
+            cursor.execute(f'ALTER DATABASE "{name}" IS_TEMPLATE false')
+            cursor.execute(f'DROP DATABASE "{name}" WITH (FORCE)')
+
+    def _limit(self, cursor: Any, role: str, wanted: int | None) -> None:  # noqa: ANN401
+        """Limit the sessions of a role, or take that back. A role that a quota has locked out stays so."""
+        cursor.execute(
+            "SELECT rolconnlimit, rolconfig::text LIKE %s FROM pg_roles WHERE rolname = %s", (f"%{LIMIT_MARK}=%", role)
+        )
+        limit, is_marked = cursor.fetchone() or (-1, False)
+        if wanted and limit not in (0, wanted):
+            change = f'ALTER ROLE "{role}" CONNECTION LIMIT {wanted}; ALTER ROLE "{role}" SET {LIMIT_MARK} = {wanted}'
+            self._change(cursor, f"limited {role} to {wanted} connections", change)
+        elif not wanted and limit and is_marked:
+            change = f'ALTER ROLE "{role}" CONNECTION LIMIT -1; ALTER ROLE "{role}" RESET {LIMIT_MARK}'
+            self._change(cursor, f"removed the connection limit of {role}", change)
 
     def _refuse_other_owners(self, owners: dict[str, str]) -> None:
         """Fail before a password changes if a service would get a database whose tables it cannot use."""
@@ -678,6 +739,9 @@ def main() -> None:
                     "users": {"type": "list", "elements": "str", "default": []},
                     "extensions": {"type": "list", "elements": "str", "default": []},
                     "keep_owner": {"type": "bool", "default": False},
+                    "owner_connections": {"type": "int"},
+                    "init": {"type": "list", "elements": "dict", "default": []},
+                    "is_awaited": {"type": "bool", "default": True},
                 },
             },
             "patient_owners": {"type": "bool", "default": False},

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Annotated, Any, Self
 from urllib.parse import quote
 
@@ -156,3 +156,17 @@ class Postgres(OwnNeed, frozen=True):
             "connections": 1 if all(as_owner) else connections,
             "owner_connections": OWNER_CONNECTIONS + connections * any(as_owner),
         } | {key: value for key, value in options.items() if value}
+
+
+def member_databases(needs: Mapping[str, Any], deploying: Collection[str]) -> list[dict[str, Any]]:
+    """Return the databases of `all_needs` for the module patroni_member. `deploying` is `service_deploying`."""
+    found = []
+    for one in needs["databases"]:
+        database = {key: one[key] for key in ("name", "owner", "users", "extensions")} | {"keep_owner": True}
+        if "trusted" in one:  # no pooler limits these connections
+            database["owner_connections"] = one["owner_connections"]
+        if "init" in one:
+            is_awaited = not deploying or any(name in deploying for name in needs["used_by"]["postgres"][one["name"]])
+            database |= {"init": one["init"], "is_awaited": is_awaited}
+        found.append(database)
+    return found

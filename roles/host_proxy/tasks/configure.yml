@@ -11,6 +11,7 @@
 - name: Configure the host proxy
   freehold.platform.config_files:
     directories: [{path: /usr/local/lib/freehold}]
-    files: "{{ __host_proxy_files }}"
+    files: "{{ (__host_proxy_trusted_files if __host_proxy_trusted else []) + __host_proxy_files }}"
+    absent: "{{ [] if __host_proxy_trusted else [__host_proxy_passwords] }}"
   register: __host_proxy_written
   notify: Reload the host proxy

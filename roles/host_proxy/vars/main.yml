@@ -95,6 +95,18 @@ __host_proxy_storage_gateways: >-
      | map('regex_replace', '^(.*)$', topology_service_network_prefix ~ '.\1.1')
      + (['127.0.0.1'] if topology_needs.used_by.volume and 'app' in group_names else []) }}
 
+# Stores to which this proxy logs in for the containers, the program that does it, and the passwords of the Valkeys.
+__host_proxy_trusted: >-
+  {{ topology_needs | freehold.platform.trusted_stores(__host_proxy_services, topology_service_network_prefix) }}
+__host_proxy_logins: /usr/local/lib/freehold/trusted.lua
+__host_proxy_passwords: /etc/host-proxy/passwords.map
+__host_proxy_trusted_files:
+  - {copy: trusted.lua, dest: "{{ __host_proxy_logins }}"}
+  - content: "{{ __host_proxy_trusted | freehold.platform.trusted_passwords(needs_secret, topology_rotation) }}"
+    dest: "{{ __host_proxy_passwords }}"
+    mode: "0600"
+    secret: true
+
 # Stores for traces and logs on this host, and the one for traces wherever it is.
 __host_proxy_stores: "{{ topology_stores | selectattr('hosts', 'contains', inventory_hostname) }}"
 __host_proxy_traces: "{{ topology_stores | selectattr('name', 'eq', 'jaeger') | first }}"

@@ -7,7 +7,7 @@ patroni_disk_timeout: 30
 patroni_retry_timeout: 3
 patroni_maximum_lag: 268435456
 patroni_memory_percent: 25
-patroni_max_connections: 100
+patroni_max_connections: "{{ 500 if topology_has_trusted_database | bool else 100 }}"
 patroni_wal_mb: 512
 patroni_client_networks: "{{ topology_tier_networks.data }}"
 patroni_join_seconds: 300

@@ -36,9 +36,11 @@ argument_specs:
         type: int
         default: 25
       patroni_max_connections:
-        description: Maximum number of connections to PostgreSQL. The poolers in front of it accept many more.
+        description: >-
+          Maximum number of connections to PostgreSQL: 100, or 500 with C(topology_has_trusted_database). The
+          poolers in front of it accept many more. A change restarts PostgreSQL, one host at a time.
         type: int
-        default: 100
+        default: "{{ 500 if topology_has_trusted_database | bool else 100 }}"
       patroni_wal_mb:
         description: Size of the write-ahead log between two checkpoints, in MiB.
         type: int

@@ -25,8 +25,7 @@
             {'name': __patroni_rewind_user, 'password': patroni_rewind_password}] }}
     databases: >-
       {{ patroni_databases
-         + topology_needs.databases | community.general.keep_keys(target=['name', 'owner', 'users', 'extensions'])
-           | map('combine', {'keep_owner': true}) }}
+         + topology_needs | freehold.platform.member_databases(service_deploying | default([])) }}
     patient_owners: "{{ 'idle_in_transaction_session_timeout' not in patroni_parameters | map('lower') }}"
     pooler: "{{ __patroni_pooler_user }}"
     monitor: "{{ __patroni_monitor_user }}"

@@ -151,7 +151,10 @@ __patroni_api_password: "{{ ('api:' ~ patroni_replication_password) | hash('sha2
 __patroni_pooler_user: pgbouncer
 __patroni_monitor_user: prometheus  # the exporter's system user, so it needs no password
 
-# Connections over the network need TLS and a password. On the socket, the platform's system users need no password.
+# The certificates of host proxies. pg_hba.conf says as which users they may work.
+__patroni_ident: ['host_proxies "/(^|,)OU=host_proxy(,|$)" all']
+# Connections over the network need TLS, and a password or such a certificate. On the socket, the platform's system
+# users need no password.
 __patroni_hba: >-
   {{ ['local all postgres peer',
       'local all ' ~ __patroni_pooler_user ~ ' peer',
@@ -162,6 +165,7 @@ __patroni_hba: >-
         'hostssl replication ' ~ __patroni_replication_user ~ ' \1 scram-sha-256 clientcert=verify-ca') | list)
      + (__patroni_networks | map('regex_replace', '^(.*)$',
         'hostssl all ' ~ __patroni_rewind_user ~ ' \1 scram-sha-256 clientcert=verify-ca') | list)
+     + topology_needs.databases | freehold.platform.trusted_logins(topology_tier_networks.app)
      + ['hostssl all ' ~ (__patroni_local_names | join(',')) ~ ' 0.0.0.0/0 reject']
      + (patroni_client_networks | map('regex_replace', '^(.*)$', 'hostssl all all \1 scram-sha-256') | list) }}
 
@@ -226,6 +230,8 @@ __patroni_rules:
     msg: >-
       patroni_max_connections must be at least {{ __patroni_connections }} for the databases of all services (it is
       {{ patroni_max_connections }}). Raise it, or lower `needs.postgres.connections` of a service.
+  - that: topology_has_trusted_database | bool or not topology_needs.databases | selectattr('trusted', 'defined')
+    msg: topology_has_trusted_database is false, but a service has `needs.postgres.trusted`. Remove the variable.
   - that: __patroni_version | int >= 17
     msg: "topology_postgres_version must be at least 17 (it is {{ topology_postgres_version }})."
   - that: __patroni_hosts | length > 0

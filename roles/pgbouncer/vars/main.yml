@@ -10,9 +10,11 @@ __pgbouncer_address: "{{ topology_addresses[inventory_hostname] }}"
 # One file descriptor for each client and each connection to PostgreSQL, and 100 for the log, sockets and files.
 __pgbouncer_needed_files: "{{ pgbouncer_max_client_connections + pgbouncer_max_database_connections * 10 + 100 }}"
 
+# A database with `trusted` has a limit of its own.
+__pgbouncer_needs: "{{ topology_needs.databases | rejectattr('trusted', 'defined') }}"
 __pgbouncer_largest_need: >-
-  {{ topology_needs.databases | map(attribute='connections')
-     | zip(topology_needs.databases | map(attribute='owner_connections')) | map('sum') | max | default(0) }}
+  {{ __pgbouncer_needs | map(attribute='connections')
+     | zip(__pgbouncer_needs | map(attribute='owner_connections')) | map('sum') | max | default(0) }}
 
 __pgbouncer_rules:
   - that: __pgbouncer_largest_need | int <= pgbouncer_max_database_connections | int

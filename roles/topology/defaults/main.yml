@@ -206,6 +206,7 @@ topology_unused_stores: >-
 # Stores that are not started, because nothing has used them yet. tasks/idle_stores.yml finds them.
 topology_idle_stores: []
 
+topology_has_trusted_database: "{{ topology_needs.databases | selectattr('trusted', 'defined') | length > 0 }}"
 topology_own_valkeys: "{{ topology_needs | freehold.platform.own_valkeys(topology_ports) }}"
 topology_valkey_hosts: >-
   {{ groups['valkey'] | default([]) | difference(groups['shard'] | default([])) | sort

@@ -409,6 +409,11 @@ argument_specs:
       topology_needs:
         description: The databases, queues, buckets and clients that services need, for roles to read.
         type: dict
+      topology_has_trusted_database:
+        description: >-
+          Whether app hosts reach the port of PostgreSQL, and it allows 500 connections. By default, this is so while a
+          service has C(needs.postgres.trusted). With C(true), the first such service restarts nothing.
+        type: bool
       topology_own_valkeys:
         description: The Valkeys that services have for themselves, with their ports, for roles to read.
         type: list

@@ -41,6 +41,8 @@ topology_controller_networks: [10.40.16.0/20]
 topology_vip: 10.40.12.30
 # The security groups allow calls between services from the start, so that a deploy needs no run of aws.yml.
 topology_calls: true
+# The same for the databases of applications from Compose files. The first one then does not restart PostgreSQL either.
+topology_has_trusted_database: true
 # The name server of the VPC.
 topology_resolvers: [169.254.169.253]
 # The Auto Scaling group of the app hosts.

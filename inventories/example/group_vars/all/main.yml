@@ -39,6 +39,9 @@ base_automatic_updates: daily
 keycloak_operators_second_factor: true
 keycloak_own_audiences: true
 
+# PostgreSQL is ready for applications from Compose files, so that the first one does not restart it.
+topology_has_trusted_database: true
+
 # The disk space that one service can take on each data host (docs/how-to/quotas.md). These suit disks of 40 GB.
 patroni_default_quota_mb: 10240
 swift_default_quota_mb: 5120

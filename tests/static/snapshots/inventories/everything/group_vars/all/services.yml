@@ -26,7 +26,10 @@ topology_compose_services:
       image: registry.example.com/blog:5
       port: 2368
       routes: [{host: blog.example.com}]
-      needs: {postgres: {name: blog}, valkey: {name: blog}}
+      settings: {DATABASE_URL: "postgres://blog:changeme@db/blog"}
+      needs:
+        postgres: {name: blog, trusted: true, extensions: [postgis], init: [{name: 1.sql, content: SELECT 1}]}
+        valkey: {name: blog, trusted: true}
       aliases: {postgres: [db], valkey: [redis]}
 
 own_services:
