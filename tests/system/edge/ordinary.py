@@ -11,7 +11,7 @@ import threading
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing
+from contextlib import ExitStack, closing
 from typing import Any
 
 import grpc  # type: ignore[import-untyped]  # Debian's package, in the container
@@ -64,10 +64,14 @@ def _secure() -> ssl.SSLSocket:
     )
 
 
-def _get(host: str, path: str, headers: dict[str, str]) -> http.client.HTTPResponse:
+def _connect(host: str) -> http.client.HTTPConnection:
     connection = http.client.HTTPConnection(host)
     connection.sock = _secure()
-    connection.request("GET", path, headers=headers | {"Connection": "close"})
+    return connection
+
+
+def _get(connection: http.client.HTTPConnection, headers: dict[str, str]) -> http.client.HTTPResponse:
+    connection.request("GET", "/", headers=headers)
     return connection.getresponse()
 
 
@@ -108,7 +112,7 @@ def websocket(host: str, silence: float) -> list[str]:
 def events(host: str, silence: float) -> list[float]:
     """Return after how many seconds each of two events arrived."""
     began = time.monotonic()
-    with closing(_get(host, "/events", {"X-Events": str(silence)})) as answer:
+    with closing(_get(_connect(host), {"X-Events": str(silence)})) as answer:
         return [time.monotonic() - began for line in answer if line.startswith(b"data:")]
 
 
@@ -124,12 +128,17 @@ def curl(host: str, path: str, options: list[str], upload_mib: int = 0) -> list[
 
 
 def next_to_stalled_downloads(host: str) -> list[int]:
-    """Return the statuses of requests while other clients read nothing of their downloads."""
-    stalled = [_get(host, "/download", {"X-Send": str(100 * MIB)}) for _ in range(6)]
-    time.sleep(2)
-    statuses = [int(str(curl(host, "/next", ["--max-time", "10"])[0])) for _ in range(6)]
-    for one in stalled:
-        one.close()
+    """Return the statuses of downloads that start one after the other, and of which clients read nothing."""
+    connections = [_connect(host) for _ in range(12)]
+    # HAProxy shares its connections to hosts more readily after a client's first request.
+    for one in connections:
+        one.sock.settimeout(10)
+        _get(one, {}).read()
+    with ExitStack() as stalled:
+        statuses = []
+        for one in connections:
+            statuses.append(stalled.enter_context(_get(one, {"X-Send": str(100 * MIB)})).status)
+            time.sleep(0.3)
     return statuses
 
 

@@ -144,7 +144,7 @@ def test_hundreds_of_long_polls_from_one_address_leave_room_for_others(proxies: 
 
 
 def test_a_client_that_stops_reading_stalls_no_other(proxies: Proxies) -> None:
-    assert proxies.at_once(["next_to_stalled_downloads", FAR]) == [[200] * 6]
+    assert proxies.at_once(["next_to_stalled_downloads", FAR]) == [[200] * 12]
 
 
 def test_a_dead_host_is_noticed_by_its_connection(proxies: Proxies) -> None:
