@@ -57,8 +57,8 @@ __haproxy_stream_timeout_ms: 60000
 # Maximum number of streams on a host, and of requests whose waiting time is watched. Many of them do not mean that a
 # host is slow.
 __haproxy_streams_per_host: 2000
-# On standard routes, a host is dead if it acknowledges nothing for this long. The kernel also counts the time in which a
-# replica reads nothing of a large body, so backends that are `long` wait longer.
+# On standard routes, a host is dead if it acknowledges nothing for this long. The kernel also counts the time in which
+# a replica reads nothing of a large body, so backends that are `long` wait longer.
 __haproxy_standard_silence_ms: {usual: 5000, long: 60000}
 
 # A backend may make this many useless retries at once, and gets one back after `cost_ms`.
