@@ -13,6 +13,8 @@ from freehold.model.section import Place, Section
 
 SECRETS = PurePosixPath("/run/secrets")
 MAX_FILES, MAX_MB = 1000, 8
+# Linux starts no program with a variable of 128 KiB.
+MAX_VARIABLE_BYTES = 100_000
 _SOURCES = ("content", "base64", "secret")
 _OF_PLATFORM = ("ca.crt", "external.crt")
 _RIGHT_PATH = "an absolute path without `..`, outside of /proc, /sys and /dev"
@@ -56,6 +58,8 @@ class File(Section, frozen=True):
     """Its permissions, in quotes. It belongs to the user who starts the container's command."""
     folder: Annotated[str, Form(_path, _RIGHT_PATH).or_empty()] = ""
     """A folder above `path`. It then has only the files of this list, and none of the image."""
+    variable: Annotated[str, forms.text("[A-Za-z_][A-Za-z0-9_.-]*", "the name of a variable").or_empty()] = ""
+    """An environment variable of the command that gets its text too. Use it for a value with several lines."""
 
     @property
     def is_among_secrets(self) -> bool:
@@ -78,6 +82,8 @@ class File(Section, frozen=True):
         path = PurePosixPath(self.path)
         if sum(key in self.given for key in _SOURCES) != 1:
             yield f"{place} must have exactly one of `content`, `base64` and `secret`"
+        if self.variable and (self.base64 or b"\0" in self.data({}) or len(self.data({})) > MAX_VARIABLE_BYTES):
+            yield f"{place.at('variable')} needs a `secret`, or a `content` of at most {MAX_VARIABLE_BYTES} bytes"
         if self.folder and PurePosixPath(self.folder) not in path.parents:
             yield f"{place.at('folder')} must be a folder above it (it is {forms.visible(self.folder)})"
         elif self.folder and SECRETS.is_relative_to(self.folder):

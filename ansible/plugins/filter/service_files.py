@@ -112,6 +112,7 @@ def _delivered(service: Mapping[str, Any], own: Mapping[str, Secret]) -> list[di
             "mode": one.mode,
             "base64": base64.b64encode(one.data(secrets)).decode(),
         }
+        | ({"variable": one.variable} if one.variable else {})
         for one in sorted(container.files, key=lambda one: one.path)
     ]
     content = json.dumps({"files": files}, indent=2) + "\n"

@@ -21,6 +21,7 @@
     - {path: /etc/nginx/sites-enabled/a/b.conf, content: b, folder: /etc/nginx/sites-enabled}
     - {path: /srv/my files/in-volume, content: inside}
     - {path: /run/secrets/other-name, secret: KEY}
+    - {path: /run/variables/MOTD, content: "two\nlines", variable: MOTD}
 - name: switch-user
   confinement: standard
   entrypoint: [sh, -c, '[ "$(id -u)" = 0 ] && exec setpriv --reuid=1000 "$@"; exec "$@"', start]

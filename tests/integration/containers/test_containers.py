@@ -127,6 +127,7 @@ def test_it_has_its_files_and_names(host: Host) -> None:
     ]
     assert host.inside("plain", "getent hosts erp.example.com").startswith("192.0.2.7 ")
     assert address(host, "plain").endswith(".11")
+    assert host.inside("plain", "grep -z ^MOTD= /proc/1/environ | tr -d '\\0'") == "MOTD=two\nlines"
 
 
 @pytest.mark.parametrize(

@@ -33,7 +33,7 @@
   files:
     - {path: /etc/app/app.conf, content: text, mode: "0600", folder: /etc/app}
     - {path: /etc/logo.png, base64: AAEC}
-    - {path: /run/secrets/key, secret: KEY}
+    - {path: /run/secrets/key, secret: KEY, variable: PEM}
   read_only: true
   cap_drop: [ALL]
   cap_add: [CHOWN]

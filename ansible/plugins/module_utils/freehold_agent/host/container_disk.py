@@ -145,6 +145,13 @@ def deliver(container: Configuration, files: list[dict[str, str]], root: Path, m
     container["mounts"] = sorted(mounts, key=lambda mount: len(Path(mount["destination"]).parts))
 
 
+def set_variables(container: Configuration, files: list[dict[str, str]]) -> None:
+    """Give the command the files that are also variables. Podman's files of variables take only single lines."""
+    given = {file["variable"]: base64.b64decode(file["base64"]).decode() for file in files if "variable" in file}
+    kept = [item for item in container["process"]["env"] if item.partition("=")[0] not in given]
+    container["process"]["env"] = kept + [f"{name}={value}" for name, value in given.items()]
+
+
 def main() -> None:
     """Change the configuration on its way from standard input to standard output."""
     container = json.load(sys.stdin)
@@ -157,7 +164,9 @@ def main() -> None:
         move_folders_to_disk(container, root)
         move_names_to_disk(container, root)
     if FILES in given:
-        deliver(container, json.loads(Path(given[FILES]).read_bytes())["files"], root, "rw" if SIZE in given else "ro")
+        files = json.loads(Path(given[FILES]).read_bytes())["files"]
+        deliver(container, files, root, "rw" if SIZE in given else "ro")
+        set_variables(container, files)
     json.dump(container, sys.stdout)
 
 
