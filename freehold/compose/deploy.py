@@ -31,6 +31,16 @@ def run(inventory: str, places: Sequence[Path], *, domain: str = "", check: bool
         UserError: the file cannot be deployed, the user declined, or a step failed.
     """
     choice.require(places, os.environ)
+    if (
+        not os.environ.get(paths.VARIABLE)
+        and list(places) == [Path.cwd()]
+        and not places[0].is_relative_to(paths.project())
+    ):
+        print(
+            f"Using {paths.inventory(inventory)}. For another Freehold project, set {paths.VARIABLE}, or deploy from "
+            f"there with `--compose {Path.cwd()}`.",
+            flush=True,
+        )
     file, known = record.file_of(inventory), Inventory.read(inventory)
     files = document.read(places, os.environ, known)
     plan = make(files, known, domain)

@@ -25,8 +25,9 @@ def choose(project: Project, free: Sequence[Service]) -> Service | None:
     """Return one of the services without routes. Without a domain, it must have a port that is open to everybody."""
     found = [one for one in free if not is_private(one, project)]
     found = [one for one in found if project.domain or _is_open(one) or one.previous.get("routes")]
-    found.sort(key=lambda one: _rank(one, found), reverse=True)
-    if found[1:] and not project.previous and _rank(found[0], found)[:-1] == _rank(found[1], found)[:-1]:
+    ranks = {one: _rank(one, found) for one in found}
+    found.sort(key=ranks.__getitem__, reverse=True)
+    if found[1:] and not project.previous and ranks[found[0]][:-1] == ranks[found[1]][:-1]:
         found[0].questions.append(
             f"Is {found[0].key} the service that users open? Otherwise give that one "
             "`x-freehold: {routes: [{path: /}]}`."

@@ -19,6 +19,7 @@ from freehold.compose.service import Service
 from freehold.model.needs import OWN_KINDS
 from freehold.model.needs.bucket import VOLUME_PREFIX
 
+SAMPLE_SHOP = "if that is the sample shop, `sample_shop_enabled: false` in the inventory removes it"
 # What a project can own, by the key of a grant.
 OWNED = {"service": "name", **{name: kind.noun for name, kind in OWN_KINDS.items()}, "volume": "volume"}
 # What only the inventory can give.
@@ -153,7 +154,8 @@ class Reach:
         for route in service.entry.get("routes", []):
             if not any(routes.match(route) == routes.match(one) for one in before):
                 name, losers = "".join(routes.match(route)[:2]), ", ".join(self._losers(route))
-                yield from self._refuse("routes", losers and f"{name} would take requests from {losers}", "route", name)
+                reason = losers and f"{name} would take requests from {losers} ({SAMPLE_SHOP})"
+                yield from self._refuse("routes", reason, "route", name)
 
     def _losers(self, route: Mapping[str, Any]) -> Iterable[str]:
         """Return the services outside the project that get requests which this route would get instead."""

@@ -10,7 +10,7 @@ from typing import Any
 from freehold.compose import mounts, standard
 from freehold.compose.document import PROJECT, Document
 from freehold.compose.fields import Fields
-from freehold.compose.grants import Reach
+from freehold.compose.grants import SAMPLE_SHOP, Reach
 from freehold.compose.inventory import Inventory
 from freehold.compose.legacy import services as legacy
 from freehold.compose.legacy import upgrade
@@ -185,8 +185,8 @@ def _check_clashes(plan: Plan, inventory: Inventory) -> None:
 def _taken(route: Mapping[str, Any], owner: str) -> str:
     other = "`--domain app.example.com`" if not route.get("host") else "another domain"
     return (
-        f"ports: {owner} has the route {route.get('host', '')}{route['path']} already. Give {other}, or set "
-        "`x-freehold.routes`. If that is the sample shop, `sample_shop_enabled: false` in the inventory removes it."
+        f"ports: {owner} has the route {route.get('host', '')}{route['path']} already ({SAMPLE_SHOP}). Give {other}, "
+        "or set `x-freehold.routes`."
     )
 
 

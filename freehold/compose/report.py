@@ -78,11 +78,16 @@ def _facts(service: Service) -> Iterator[tuple[str, object]]:
     yield "reaches", ", ".join(["its needs", *(EGRESS.get(str(name), str(name)) for name in egress)])
     yield "volumes", ", ".join(entry.get("volumes", []))
     yield "writable", ", ".join(entry.get("writable", []))
-    yield "files", ", ".join(dict.fromkeys(one.get("folder", one["path"]) for one in entry.get("files", [])))
+    yield (
+        "files",
+        ", ".join(
+            dict.fromkeys(one.get("folder") or one.get("variable", one["path"]) for one in entry.get("files", []))
+        ),
+    )
     settings = entry.get("settings", {})
     yield "settings", ", ".join(name for name, value in settings.items() if "{needs." not in value)
     yield "rewritten", ", ".join(name for name, value in settings.items() if "{needs." in value)
-    paths = {one.get("secret"): one["path"] for one in entry.get("files", [])}
+    paths = {one.get("secret"): one.get("variable", one["path"]) for one in entry.get("files", [])}
     yield "vault", ", ".join(paths.get(name, name) for name in service.secrets)
     named = [f"{name} of the inventory" for kind, name, _ in uses.of(entry) if kind == "secret"]
     by_hand = [f"{name} from `freehold secrets`" for name in service.other_secrets if name not in service.secrets]

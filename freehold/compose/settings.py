@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import json
 import re
-from contextlib import suppress
 
 from freehold.compose.filled import Filled
 from freehold.compose.service import Service
@@ -22,19 +20,21 @@ IN_COMMAND = (
 )
 
 
-def split(service: Service) -> dict[str, str]:
-    """Return the settings of a service, and put its other variables into its `secrets`."""
+def split(service: Service, *, has_files: bool = False) -> dict[str, str]:
+    """Return the settings of a service, and put its other variables into its `secrets`.
+
+    With `has_files`, a value of several lines becomes an item of the entry's `files`.
+    """
     settings = {}
-    for name, given in service.environment.items():
-        looks_secret = SECRET_NAME.search(name) or SECRET_VALUE.search(given) or _has_secret_variable(given)
+    for name, value in service.environment.items():
+        looks_secret = SECRET_NAME.search(name) or SECRET_VALUE.search(value) or _has_secret_variable(value)
         # The vault has no names such as spring.profiles.active.
-        is_secret = looks_secret or (isinstance(given, Filled) and re.fullmatch(service_secrets.NAME, name))
-        value = _one_line(given)
+        is_secret = looks_secret or (isinstance(value, Filled) and re.fullmatch(service_secrets.NAME, name))
         if not re.fullmatch(SETTING, name):
             service.problems.append("environment: write each variable as NAME=value, without a space in the name.")
-        elif re.search("[\r\n]", value):
-            service.problems.append(f"environment: {name} must be one line. Mount it as a file, or encode it.")
-        elif PLACEHOLDER.search(value) and _has_secret_variable(given):
+        elif re.search("[\r\n]", value) and (not has_files or PLACEHOLDER.search(value)):
+            service.problems.append(f"environment: {name} must be one line. Encode it, for example with base64.")
+        elif PLACEHOLDER.search(value) and _has_secret_variable(value):
             service.problems.append(f"environment: {name} has both a placeholder and a secret. Use two variables.")
         elif value and is_secret and not PLACEHOLDER.search(value):
             service.secrets[name] = str(value)
@@ -47,17 +47,10 @@ def split(service: Service) -> dict[str, str]:
                 service.problems.append(f"environment: {name} must have at most {service_secrets.MAX_BYTES} bytes.")
         else:
             settings[name] = value
+        if has_files and re.search("[\r\n]", value):
+            body = {"secret": name} if name in service.secrets else {"content": settings.pop(name, "")}
+            service.entry.setdefault("files", []).append({"path": f"/run/variables/{name}", "variable": name, **body})
     return settings
-
-
-def _one_line(value: str) -> str:
-    """Return a value without the line ends that mean nothing: the last one of a block of YAML, and those in JSON."""
-    value = value.rstrip("\n")
-    if "\n" in value:
-        with suppress(ValueError, RecursionError):
-            json.loads(value)
-            return re.sub(r"\s*\n\s*", " ", value)
-    return value
 
 
 def _has_secret_variable(text: str) -> bool:

@@ -58,7 +58,7 @@ def _complete(service: Service, project: Project) -> None:
         "aliases": {store.kind: store.service.hosts for store in used if store.kind != "rabbitmq"},
         "calls": calls.of(service, project),
         "after": jobs.after(service, project),
-        "settings": settings.split(service),
+        "settings": settings.split(service, has_files=True),
     }
     service.entry |= {key: value for key, value in optional.items() if value}
     service.entry["egress"] = egress.of(service)

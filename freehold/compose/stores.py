@@ -129,7 +129,7 @@ def _of_postgres(service: Service, scripts: dict[str, bytes], clients: list[Serv
             name for name, value in (one.fields.pairs("environment") | one.environment).items() if value != "false"
         }
         if _CREATES.search(" ".join([*one.words("entrypoint"), *one.words("command"), *variables])):
-            yield f"{one.key} creates its database itself"
+            yield "the application creates its database itself"
     databases = set()
     for one in clients:
         for name, value in one.environment.items():

@@ -183,6 +183,10 @@ def _is_of_host(service: Service, mount: Mount) -> bool:
     return mount.source.endswith(".sock") or (not is_inside and bool(_OF_HOST.fullmatch(mount.source)))
 
 
+def _is_like_a_file(mount: Mount) -> bool:
+    return bool(_FILE_NAME.search(mount.source) or _FILE_NAME.search(mount.target))
+
+
 def _is_data(service: Service, mount: Mount) -> bool:
     """Return whether a mounted folder is one in which the program keeps its files."""
     source, shown = service.path(mount.source), mounts.shown(service, mount)
@@ -192,11 +196,7 @@ def _is_data(service: Service, mount: Mount) -> bool:
         return True
     is_open = service.document.boundary.is_open(source)
     if not is_open or not source.is_dir():
-        return (
-            not (is_open and source.exists())
-            and not _FILE_NAME.search(source.name)
-            and not _FILE_NAME.search(mount.target)
-        )
+        return not (is_open and source.exists()) and not _is_like_a_file(mount)
     if not files.below(source):
         return True
     return not _SETTINGS.search(mount.target) and bool(_DATA.search(mount.target) or _DATA.search(Path(shown).name))
@@ -207,14 +207,18 @@ def _settings(service: Service, mount: Mount, writable: list[str]) -> list[files
     is_open = service.document.boundary.is_open(source)
     if _DATABASE_FILE.search(mount.target) and not mount.is_read_only:
         service.problems.append(f"volumes: what it writes to {shown} would be lost. Mount the file's folder instead.")
-    elif is_open and not source.is_file() and not _FILE_NAME.search(source.name) and not files.below(source):
+    elif (
+        is_open and (source.is_dir() or not _is_like_a_file(mount)) and not source.is_file() and not files.below(source)
+    ):
         service.notes.append(f"volumes: {shown} has no files, so {mount.target} gets none.")
         writable.append(mount.target)
     else:
-        if is_open and source.is_dir() and not mount.is_read_only and not _SETTINGS.search(mount.target):
-            service.notes.append(
-                f"volumes: it gets a copy of {shown} that it cannot change. If it writes there, mount a named volume."
-            )
+        if is_open and not mount.is_read_only and not _SETTINGS.search(mount.target) and not service.previous:
+            text = f"What it writes to {mount.target} is lost when it stops, because it gets a copy of {shown}."
+            if source.is_dir():
+                service.questions.append(f"{text} Is that right for {service.key}? Otherwise mount a named volume.")
+            else:
+                service.notes.append(f"volumes: {text}")
         return files.of_mount(service, mount)
     return []
 

@@ -12,7 +12,14 @@ import pytest
 from tests import ROOT
 from tests.static.inventory.conftest import Inventory
 
-WEB = "name: demo\nservices: {web: {image: app, ports: [80], x-freehold: {routes: [{host: demo.example.com}]}}}"
+WEB = """
+name: demo
+services:
+  web: {image: app, ports: [80], depends_on: {migrate: {condition: service_completed_successfully}}}
+  migrate: {image: app, command: migrate}
+  search: {image: meilisearch, environment: {A_URL: "http://web"}}
+  cache: {image: redis}
+"""
 
 
 @pytest.mark.parametrize(
@@ -21,6 +28,7 @@ WEB = "name: demo\nservices: {web: {image: app, ports: [80], x-freehold: {routes
         ("environment: {A: '{{ not a template'}", ""),
         ("mem_limit: 500g", "the replicas on app1 may take"),
         ("x-freehold: {schedules: [{name: a, cron: never, command: [a]}]}", "`cron`"),
+        ("volumes: ['./compose.yaml:/etc/a.yaml'], user: '1:1', init: true, shm_size: 1g", ""),
     ],
 )
 def test_the_plan_has_the_refusals_of_the_inventory(tmp_path: Path, more: str, stop: str) -> None:
@@ -34,10 +42,11 @@ def test_the_plan_has_the_refusals_of_the_inventory(tmp_path: Path, more: str, s
     before = sorted(tmp_path.rglob("*"))
     files = [f"--compose={tmp_path}/demo/{name}.yaml" for name in ("compose", "more")]
     inventory = f"--inventory={os.path.relpath(folder, ROOT / 'inventories')}"
-    command = [sys.executable, "-m", "freehold", "deploy", "--check", inventory, *files]
+    command = [sys.executable, "-m", "freehold", "deploy", "--check", "--domain=Demo.example.com", inventory, *files]
     done = subprocess.run(command, capture_output=True, text=True, check=False, cwd=ROOT)
     assert done.returncode == bool(stop), done.stdout + done.stderr
     plan = done.stdout.partition("Plan for demo, from compose.yaml, more.yaml\n")[2]
-    assert plan.startswith("  STOP" if stop else "  note"), done.stdout + done.stderr
+    assert plan.startswith("  STOP" if stop else "  question"), done.stdout + done.stderr
     assert stop in plan
+    assert "demo.example.com/ is public" in plan
     assert sorted(tmp_path.rglob("*")) == before

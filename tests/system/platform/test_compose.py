@@ -29,7 +29,7 @@ def folder(site: Site, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Itera
     file = record.file_of(site.inventory)
     before = file.read_bytes() if file.exists() else None
     # The lab remembers the services of an earlier run. Without this record, they would be another's removed services.
-    with record.changed(file, "guestbook", [], {"guestbook-web": [], "guestbook-worker": []}):
+    with record.changed(file, "guestbook", [], {"guestbook-web": [], "guestbook-worker": [], "guestbook-migrate": []}):
         pass
     with base_images.served({BASE: site.lab.state / "artifacts/orders.tar"}, tmp_path) as settings:
         monkeypatch.setenv("CONTAINERS_REGISTRIES_CONF", str(settings))
@@ -56,7 +56,7 @@ def sign(client: httpx.Client, version: str) -> str:
 def test_two_deploys_keep_the_data(site: Site, folder: Path) -> None:
     file, key = record.file_of(site.inventory), uuid.uuid4().hex
     (folder / ".env").write_text(f"SIGNING_KEY={key}\n", "utf-8")
-    assert "migrate: pre_deploy of guestbook-web" in freehold("deploy", f"--compose={folder}", "--check")
+    assert "migrate: job guestbook-migrate" in freehold("deploy", f"--compose={folder}", "--check")
     assert "guestbook" not in record.read(file)
 
     printed = freehold("deploy", f"--compose={folder}", "--yes", seconds=SECONDS)

@@ -182,8 +182,9 @@ def test_the_plan_leads_with_what_the_user_must_decide(tmp_path: Path) -> None:
     others = "job: {image: app, user: a, scale: 2}, cache: {image: redis}"
     lines = report.text(planned(tmp_path, "privileged: true, user: a, scale: 2", others)).splitlines()
     assert lines[0] == "Plan for shop, from compose.yaml"
-    assert [line.split()[0] for line in lines[1 : lines.index("")]] == ["STOP", "question", "note", "note"]
-    assert "[job, web] user: not used" in lines[3]
+    assert [line.split()[0] for line in lines[1 : lines.index("")]] == ["STOP", "question", "note", "note", "note"]
+    assert "x-freehold: {defaults: standard}" in lines[3]
+    assert "[job, web] user: not used" in lines[4]
 
 
 def test_an_ordinary_file_gets_no_note(tmp_path: Path) -> None:

@@ -22,10 +22,13 @@ from freehold.errors import UserError
 from freehold.model.services import text_problems
 from tests.support.texts import ENDS, ENTRIES, MARK, WHOLE, key_of, places, spoiled
 
-HOSTS = Inventory({"app": 1, "volumes": 1}, grants=[{"project": "shop", "secret": "key"}])
+GRANTS = [{"project": "shop", "secret": "key"}, {"project": "shop", "egress": "10.0.3.7:3306"}]
+HOSTS = Inventory({"app": 1, "volumes": 1}, grants=GRANTS)
 # In the long form that Compose prints.
 PLAIN = yaml.safe_load("""
 volumes: {data: {name: shop-data}}
+configs: {motd: {content: a}}
+secrets: {token: {file: a.env}}
 services:
   db: {image: postgres, x-freehold: {connections: "5"}}
   web:
@@ -49,9 +52,29 @@ services:
     mem_limit: 64m
     cpus: "1"
     stop_grace_period: 1s
-    deploy: {replicas: "1", resources: {limits: {cpus: "1", memory: 64m}, reservations: {cpus: "1"}}}
+    deploy:
+      replicas: "1"
+      mode: replicated
+      labels: {a: b}
+      restart_policy: {condition: any}
+      resources: {limits: {cpus: "1", memory: 64m}, reservations: {cpus: "1"}}
     read_only: "true"
     cap_drop: [all]
+    cap_add: [CHOWN]
+    user: "1:1"
+    working_dir: /srv
+    init: "true"
+    shm_size: 64m
+    extra_hosts: [erp=192.0.2.7]
+    stop_signal: SIGINT
+    configs: [{source: motd, target: /etc/motd, mode: "0440"}]
+    secrets: [{source: token}]
+    networks: {default: {aliases: [site]}}
+    hostname: shop
+    volumes_from: [db]
+    restart: always
+    x-freehold: {singleton: "true", calls: {self: web}}
+    labels: {traefik.http.routers.a.rule: "Host(`a.example.com`) && PathPrefix(`/a`)"}
 """)
 
 
@@ -90,6 +113,7 @@ def test_each_text_is_refused_or_stays_text(tmp_path: Path, name: str) -> None:
         return report.text(plan), [one.entry for one in plan.applications] if plan.is_possible else []
 
     valid = FILES[name]
+    assert planned(valid)[1], planned(valid)[0]
     usual = planned(valid)[1][0]
     accepted: list[dict[str, Any]] = []
     for place in places(valid):
@@ -100,6 +124,13 @@ def test_each_text_is_refused_or_stays_text(tmp_path: Path, name: str) -> None:
                 assert not [problem for entry in found for problem in text_problems(entry)]
                 # What Compose calls by another name than the entry does.
                 other = {"healthcheck": "health", "settings": "environment", "links": "depends_on"}
+                other |= {
+                    "configs": "file",
+                    "secrets": "file",
+                    "labels": "route",
+                    "networks": "calls",
+                    "hostname": "calls",
+                }
                 words = [word for key in place if key not in ("services", "web") for word in (key, other.get(str(key)))]
                 stops = " ".join(re.findall(r"(?s)STOP(.*?)(?:\n  \w|\Z)", printed + "\n")).lower()
                 assert found or any(str(word) in stops for word in words if isinstance(word, str)), (place, printed)

@@ -1,0 +1,193 @@
+"""Which services of a new project get routes, and what becomes of a bundled proxy."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from freehold.compose.service import Declared
+from tests.unit.compose.projects import DOMAIN, HOSTS, Shop, entries, routes, said
+
+WEB = "web: {image: app, ports: ['8000:8000']}"
+APPS = "web: {image: app}, api: {image: api}"
+TRAEFIK = "proxy: {image: traefik, ports: ['80:80'], volumes: ['/var/run/docker.sock:/var/run/docker.sock']}"
+TLS = "ports: ['80:80', '443:443']"
+CADDYFILE = "environment: [SITE=a.example.org], volumes: ['./conf:/etc/caddy/Caddyfile']"
+CADDY = f"{APPS}, proxy: {{image: caddy, {TLS}, {CADDYFILE}}}"
+NGINX = f"{APPS}, proxy: {{image: nginx, {TLS}, volumes: ['./conf:/etc/nginx/conf.d/a.conf']}}"
+FILE = f"{APPS}, proxy: {{image: traefik, {TLS}, volumes: ['./conf:/etc/traefik/a.yml']}}"
+
+
+def labelled(key: str, rule: str, *more: str) -> str:
+    """Return a service with a router of Traefik."""
+    labels = [f"routers.{key}.rule={rule}", f"services.{key}.loadbalancer.server.port=81", *more]
+    return f"{key}: {{image: {key}, labels: {[f'traefik.http.{one}' for one in labels]}}}"
+
+
+@pytest.mark.parametrize(
+    ("services", "wanted"),
+    [
+        (WEB, ["/ web:8000"]),
+        (
+            "web: {image: app, ports: ['127.0.0.1:80:3000']}, stream: {image: b, ports: ['127.0.0.1:4000:4000']}",
+            ["/ web:3000"],
+        ),
+        ("git: {image: app, ports: ['222:22', '9443:9443', '3000:3000', '53:53/udp']}", ["/ git:3000"]),
+        (
+            f"{WEB}, adminer: {{image: adminer, ports: ['80:8080']}}, mail: {{image: axllent/mailpit, ports: [8025]}}",
+            ["/ web:8000"],
+        ),
+        (f"{WEB}, front: {{image: nginx, ports: ['80:80']}}", ["/ front:80"]),
+        ("a: {image: a, ports: [81]}, b: {image: b, ports: [82], depends_on: [a]}", ["/ b:82"]),
+        ("app: {image: app, expose: [81]}, worker: {image: app}, s: {image: meilisearch, ports: [7700]}", ["/ app:81"]),
+        (f"{WEB}, ws: {{image: b, ports: [81], x-freehold: {{routes: [{{path: /ws}}]}}}}", ["/ web:8000", "/ws ws:81"]),
+        (f"{WEB}, b: {{image: b, ports: [81], x-freehold: {{routes: [{{path: /}}]}}}}", ["/ b:81"]),
+    ],
+)
+def test_the_domain_leads_to_the_web_application(shop: Shop, services: str, wanted: list[str]) -> None:
+    plan = shop.plan(services, domain=DOMAIN)
+    assert (routes(plan), plan.questions) == ([DOMAIN + one for one in wanted], [])
+    assert {route["profile"] for one in entries(plan).values() for route in one["routes"]} == {"standard"}
+
+
+def test_later_deploys_keep_the_domain_and_the_service(shop: Shop) -> None:
+    shop.deploy(first := shop.plan("a: {image: a, ports: [81]}, b: {image: b, ports: [82]}", domain=DOMAIN))
+    assert "Is a the service that users open?" in said(first, "question")
+    assert "[b] ports: only the project reaches 82" in said(first, "note")
+    assert routes(shop.plan(f"a: {{image: a, ports: [81]}}, {WEB}")) == [f"{DOMAIN}/ a:81"]
+
+
+def test_without_a_domain_only_an_open_port_becomes_public(shop: Shop) -> None:
+    assert routes(shop.plan(WEB)) == ["/ web:8000"]
+    local = shop.plan("web: {image: app, ports: ['127.0.0.1:80:80']}")
+    assert (routes(local), "give `--domain" in said(local, "note")) == ([], True)
+    wildcard = "web: {image: app, ports: [80], x-freehold: {routes: [{host: '*.example.com'}]}}"
+    assert routes(shop.plan(wildcard)) == ["*.example.com/ web:80"]
+
+
+def test_the_sample_shop_is_no_dead_end(shop: Shop) -> None:
+    shop.inventory = replace(HOSTS, services=[{"name": "orders-api", "routes": [{"path": "/"}]}], site="example.com")
+    stops = said(shop.plan(WEB), "STOP")
+    assert ("--domain" in stops, "sample_shop_enabled: false" in stops) == (True, True)
+    assert shop.plan(WEB, domain=DOMAIN).is_possible
+    assert "sample_shop_enabled: false" in said(shop.plan(WEB, domain="example.com"), "STOP")
+
+
+@pytest.mark.parametrize("is_on", [True, False])
+def test_the_plan_names_the_line_that_a_certificate_needs(shop: Shop, is_on: bool) -> None:
+    shop.inventory = replace(HOSTS, edge={"topology_url": "https://example.com", "haproxy_acme_routes": is_on})
+    assert ("haproxy_acme_routes: true" in said(shop.plan(WEB, domain=DOMAIN), "note")) != is_on
+
+
+def test_the_image_gives_the_port_that_the_file_lacks(shop: Shop) -> None:
+    shop.declared = {"web": Declared(ports=(22, 8067, 8065))}
+    assert routes(shop.plan("web: {image: app}", domain=DOMAIN)) == [f"{DOMAIN}/ web:8065"]
+    shop.declared = {"web": Declared()}
+    assert "neither the file nor the image" in said(shop.plan("web: {image: app}", domain=DOMAIN), "STOP")
+
+
+def test_variables_with_the_own_address_follow_the_domain(shop: Shop) -> None:
+    shop.write({"a.env": "SITE_URL=http://localhost:81/a"})
+    variables = "[ALLOWED_HOSTS=localhost, 'BASE_URL=http://localhost:82', 'SEARCH_URL=http://localhost:81']"
+    plan = shop.plan(f"web: {{image: app, ports: ['81:80'], env_file: a.env, environment: {variables}}}", domain=DOMAIN)
+    assert entries(plan)["web"]["settings"] == {
+        "ALLOWED_HOSTS": f"localhost,{DOMAIN}",
+        "BASE_URL": "http://localhost:82",
+        "SEARCH_URL": "http://localhost:81",
+    }
+    assert plan.applications[0].secrets == {"SITE_URL": f"https://{DOMAIN}/a"}
+    assert "instead of localhost: BASE_URL" in said(plan, "note")
+
+
+@pytest.mark.parametrize(
+    ("services", "conf", "wanted"),
+    [
+        (
+            f"{TRAEFIK}, {labelled('web', 'Host(`localhost`)')}, {labelled('adminer', 'Host(`db.localhost`)')},"
+            + labelled("api", "Host(`api.localhost`) && PathPrefix(`/v1`)", "routers.api.middlewares=https-redirect"),
+            "",
+            [f"api.{DOMAIN}/v1 api:81", f"{DOMAIN}/ web:81"],
+        ),
+        (labelled("web", f"Host(`www.{DOMAIN}`)"), "", [f"www.{DOMAIN}/ web:81"]),
+        (
+            "web: {image: a, labels: {caddy: a.example.org, caddy.reverse_proxy: '{{upstreams 81}}'}}",
+            "",
+            [f"{DOMAIN}/ web:81"],
+        ),
+        (
+            (
+                "web: {image: a, environment: [VIRTUAL_HOST=a.example.org, VIRTUAL_PORT=81]},"
+                "proxy: {image: nginxproxy/nginx-proxy}, acme: {image: nginxproxy/acme-companion}"
+            ),
+            "",
+            [f"{DOMAIN}/ web:81"],
+        ),
+        (
+            CADDY,
+            "{\n email a@a.org\n}\n{$SITE} {\nhandle /api/* {\nreverse_proxy api:81\n}\nreverse_proxy web:82\n}",
+            [f"{DOMAIN}/ web:82", f"{DOMAIN}/api/ api:81"],
+        ),
+        (
+            f"web: {{image: a}}, proxy: {{image: caddy, {TLS}, command: caddy reverse-proxy --from a.org --to web:81}}",
+            "",
+            [f"{DOMAIN}/ web:81"],
+        ),
+        (
+            f"web: {{image: a, expose: [81]}}, proxy: {{image: caddy, {TLS}, depends_on: [web]}}",
+            "",
+            [f"{DOMAIN}/ web:81"],
+        ),
+        (
+            NGINX,
+            "upstream app { server web:81; }\nserver {\nssl_certificate a;\nlocation / { proxy_pass http://app; } }",
+            [f"{DOMAIN}/ web:81"],
+        ),
+        (
+            FILE,
+            (
+                "http:\n routers:\n  a: {rule: 'Host(`a.org`)', service: s}\n"
+                " services: {s: {loadBalancer: {servers: [{url: 'http://web:81'}]}}}"
+            ),
+            [f"{DOMAIN}/ web:81"],
+        ),
+    ],
+)
+def test_the_edge_replaces_a_proxy(shop: Shop, services: str, conf: str, wanted: list[str]) -> None:
+    shop.write({"conf": conf})
+    plan = shop.plan(services, domain=DOMAIN)
+    assert routes(plan) == wanted
+    assert not entries(plan).keys() & {"proxy", "acme"}
+
+
+@pytest.mark.parametrize(
+    ("services", "conf"),
+    [(NGINX, "server { location / { proxy_pass http://web; } }"), (CADDY, ":80 {\nfile_server\n}")],
+)
+def test_a_proxy_with_plain_http_runs(shop: Shop, services: str, conf: str) -> None:
+    shop.write({"conf": conf})
+    assert routes(shop.plan(services, domain=DOMAIN)) == [f"{DOMAIN}/ proxy:80"]
+
+
+@pytest.mark.parametrize(
+    ("services", "conf", "reason"),
+    [
+        (
+            labelled(
+                "web", "Host(`a.org`)", "routers.web.middlewares=headers", "middlewares.headers.basicauth.users=a"
+            ),
+            "",
+            "`headers`",
+        ),
+        (labelled("web", "Host(`a.org`) && ClientIP(`10.0.0.0/8`)"), "", "`ClientIP`"),
+        (CADDY, "a.org {\nbasic_auth {\na b\n}\nreverse_proxy web:81\n}", "`basic_auth`"),
+        (CADDY, "a.org {\nhandle_path /a/* {\nreverse_proxy web:81\n}\n}", "`handle_path`"),
+        (CADDY, "a.org {\nfile_server\nreverse_proxy /a web:81\n}", "also serves files"),
+        (NGINX, "server {\nssl_certificate a;\nlocation /a/ { proxy_pass http://web/; } }", "`proxy_pass`"),
+        (FILE, "[http.routers]", "no routing that Freehold can read"),
+    ],
+)
+def test_a_proxy_that_does_more_stops_the_deploy(shop: Shop, services: str, conf: str, reason: str) -> None:
+    shop.write({"conf": conf})
+    stops = said(shop.plan(services, domain=DOMAIN), "STOP")
+    assert (reason in stops, "x-freehold" in stops) == (True, True), stops
