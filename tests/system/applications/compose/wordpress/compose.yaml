@@ -12,7 +12,7 @@ services:
       WORDPRESS_DB_NAME: blog
       WORDPRESS_DB_USER: blogger
       WORDPRESS_DB_PASSWORD: example
-      WORDPRESS_CONFIG_EXTRA: >-
+      WORDPRESS_CONFIG_EXTRA: |
         define('WP_HTTP_BLOCK_EXTERNAL', true);
         $$db = new mysqli(DB_HOST, DB_USER, DB_PASSWORD);
         header('X-Releases: release-1 ' . $$db->query('SELECT @@report_host')->fetch_column());
