@@ -20,7 +20,7 @@ CONFINEMENT = (
     *("RestrictNamespaces=yes", "SystemCallFilter=@system-service", "MemoryMax=256M", "TasksMax=64"),
 )
 # Scripts name the user and the database that they have under Compose. The last options count.
-PSQL = '#!/bin/sh\nexec {programs}/psql "$@" --host=/run/postgresql --username={owner} --dbname={name}\n'
+PSQL = '#!/bin/sh\nexec {0}/psql "$@" -h /run/postgresql -p {1.port} -U {1.owner} -d {1.name}\n'
 # The options of Bash are those of that image.
 SHELL = """set -Eeo pipefail; trap 'echo "${BASH_SOURCE[0]:-$0}:$LINENO: status $?" >&2; trap - ERR' ERR; . "$0\""""
 
@@ -37,6 +37,7 @@ class NewDatabase:
     owner: str
     password: str
     extensions: Sequence[str]
+    port: int
 
     def fill(self, scripts: Sequence[Mapping[str, str]], programs: str) -> None:
         """Run scripts with `name` and `content` in their order. `programs` is the folder of psql."""
@@ -47,7 +48,7 @@ class NewDatabase:
             (folder / "root").chmod(0o755)
             for script in scripts:
                 _write(folder / "scripts" / script["name"], self._with_existing_extensions(script["content"]))
-            _write(folder / "client/psql", PSQL.format(programs=programs, owner=self.owner, name=self.name))
+            _write(folder / "client/psql", PSQL.format(programs, self))
             # In a command line, other users of the host could read the password.
             _write(folder / "login/variables", self._variables(programs))
             for script in scripts:
@@ -67,6 +68,7 @@ class NewDatabase:
             **dict.fromkeys(("POSTGRES_USER", "PGUSER"), self.owner),
             **dict.fromkeys(("POSTGRES_PASSWORD", "PGPASSWORD"), self.password),
             "PGHOST": "/run/postgresql",
+            "PGPORT": str(self.port),
             "LANG": "C.UTF-8",
             "HOME": "/tmp",  # noqa: S108  (its own)
             "PATH": f"/client:{programs}:/usr/bin",

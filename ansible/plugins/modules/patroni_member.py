@@ -506,9 +506,10 @@ class Databases:
             cursor.execute(f'CREATE DATABASE "{unfinished}" OWNER "{owner}"')
             self._access(cursor, unfinished, [*database["users"], self._module.params["monitor"]])
             programs = f"/usr/lib/postgresql/{cursor.connection.server_version // 10000}/bin"
+            new = NewDatabase(unfinished, owner, password, database["extensions"], cursor.connection.info.port)
         self._equip(unfinished, database)
         try:
-            NewDatabase(unfinished, owner, password, database["extensions"]).fill(database["init"], programs)
+            new.fill(database["init"], programs)
         except ScriptError as error:
             self._drop(unfinished)
             message = f"the database {name} was not created. Its init script {error}"

@@ -165,7 +165,7 @@ def test_security_groups_let_in_what_the_access_matrix_names_and_nothing_else(ac
         "freehold-aws-ops": {8405, 8406, 9100},
     }
     assert {443, 8443} & reached["freehold-aws-app"]["freehold-aws-edge"] == {8443}
-    assert {5432, 5671, 2379} & reached["freehold-aws-data"]["freehold-aws-app"] == {5671, 2379}
+    assert {5432, 5671, 2379, 2380} & reached["freehold-aws-data"]["freehold-aws-app"] == {5432, 5671, 2379}
     assert reached["freehold-aws-data"]["freehold-aws-edge"] == {9443}  # buckets
     assert [name for name, sources in reached.items() if "0.0.0.0/0" in sources] == ["freehold-aws-edge"]
 

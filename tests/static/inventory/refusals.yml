@@ -136,6 +136,9 @@ patroni:
   - change: {needs: {postgres: {name: keycloak, connections: 50}}}
     says: ["`needs.postgres` of orders-api uses the name keycloak, and so does patroni_databases",
            patroni_max_connections must be at least 113 for the databases of all services (it is 100)]
+  - change: {needs: {postgres: {name: app, trusted: true}}}
+    vars: {topology_has_trusted_database: false}
+    says: [topology_has_trusted_database is false]
   - vars: {patroni_rewind_password: pa$$word}
     says: [patroni_rewind_password must not contain $$]
   - vars: {patroni_replication_password: ""}

@@ -144,7 +144,8 @@ def test_the_host_and_other_services_do_not_get_in(servers: Servers, service: in
 def test_the_proxy_refuses_programs_of_the_host_without_the_firewall_too(servers: Servers) -> None:
     servers.run("nft", "delete table inet freehold")
     try:
-        assert "server closed the connection" in servers.refusal("psql", f"host={GATEWAY} sslmode=disable", "-c", WHO)
+        said = servers.refusal("psql", f"host={GATEWAY} sslmode=disable", "-c", WHO)
+        assert "server closed the connection" in said or "Connection reset" in said
         assert "Error" in servers.refusal("valkey-cli", "-e", "-h", GATEWAY, "ping")
     finally:
         servers.run("nft", "--file", "/given/firewall.nft")

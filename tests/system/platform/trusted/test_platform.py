@@ -1,0 +1,100 @@
+"""A program keeps the logins of its Compose file while the platform changes its own. test_clients.py has the rest."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+
+import pytest
+
+from tests.support import deploys, health, images, watch
+from tests.support.commands import freehold
+from tests.support.needs import converge, variables_file
+from tests.support.site import HostError, Site
+
+pytestmark = pytest.mark.slow("ten minutes", "applications")
+
+NAME, GATEWAY = "ordinary", "10.89.91.1"
+INIT = [{"name": "1.sql", "content": "CREATE EXTENSION vector; CREATE TABLE seen AS SELECT '[3,4]'::vector AS place;"}]
+ENTRY = {
+    "name": NAME,
+    "number": 91,
+    "memory_mb": 96,
+    "command": ["sleep", "infinity"],
+    "drain_seconds": 1,
+    "settings": {"DATABASE_URL": "postgres://app:changeme@db/app", "REDIS_URL": "redis://:changeme@redis/2"},
+    "aliases": {"postgres": ["db"], "valkey": ["redis"]},
+    "needs": {"postgres": {"trusted": True, "extensions": ["vector"], "init": INIT}, "valkey": {"trusted": True}},
+}
+PROGRAM = """
+import os, psycopg, valkey
+pool = [psycopg.connect(os.environ["DATABASE_URL"], autocommit=True, connect_timeout=10) for _ in range(20)]
+print(*pool[-1].execute("UPDATE seen SET place = place RETURNING current_user, place <-> '[0,0]'").fetchall())
+print(valkey.from_url(os.environ["REDIS_URL"]).set("key", 1), valkey.Valkey("redis", db=2).get("key"))
+"""
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _service(site: Site, tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
+    archive = tmp_path_factory.mktemp("trusted") / "image.tar"
+    environment = ["PATH=/usr/bin:/bin", "PYTHONPATH=/opt/orders/lib"]
+    digest = images.variant(site.lab.state / "artifacts/orders.tar", archive, NAME, {}, Env=environment)
+    added = [ENTRY | {"image": f"{NAME}@{digest}", "archive": str(archive)}]
+    variables = {"services": "{{ topology_order_services + added }}", "added": added}
+    variables_file(site).write_text(json.dumps(variables), encoding="utf-8")
+    try:
+        converge()
+        yield
+    finally:
+        variables_file(site).unlink(missing_ok=True)
+
+
+def works(site: Site, hosts: list[str]) -> None:
+    """Wait until the replicas of these hosts write to both stores."""
+
+    def complaints() -> list[str]:
+        found = site.ask_all(hosts, f"sudo podman exec --interactive {NAME}-1 python3 -", PROGRAM)
+        right = f"('{NAME}_owner', 5.0)\nTrue b'1'"
+        return [f"{host}: {text}" for host, text in found.items() if str(text).strip() != right]
+
+    watch.wait_for(complaints)
+
+
+def test_each_replica_uses_its_stores_and_a_second_run_changes_nothing(site: Site) -> None:
+    assert converge() == set()
+    works(site, site.groups["app"])
+
+
+@pytest.mark.parametrize("port", [5432, 6379])
+def test_the_host_and_another_service_do_not_get_in(site: Site, port: int) -> None:
+    host, connect = site.groups["app"][0], f"import socket; socket.create_connection(('{GATEWAY}', {port}), 2)"
+    with pytest.raises(HostError, match="Connection refused"):
+        site.ask(host, "python3 -", connect)
+    with pytest.raises(HostError, match="timed out"):
+        site.ask(host, "sudo podman exec --interactive orders-api-1 python3 -", connect)
+
+
+def test_it_survives_a_power_cut_of_the_primary(site: Site) -> None:
+    health.wait_until_whole(site)
+    host = site.primary()
+    site.lab.power_cut(host)
+    try:
+        works(site, [one for one in site.groups["app"] if one != host])
+    finally:
+        site.lab.power_on(host)
+    health.wait_until_whole(site)
+    works(site, site.groups["app"])
+
+
+def test_it_survives_a_new_certificate(site: Site) -> None:
+    host = site.groups["app"][0]
+    site.ask(host, "sudo rm /etc/freehold/pki/host_proxy.crt /etc/freehold/pki/series/host_proxy.json")
+    recap, _, printed = deploys.converge("--tags", "certificates", "--limit", host)
+    assert recap[host].changed, deploys.complaint(printed)
+    works(site, [host])
+
+
+@pytest.mark.slow("half an hour", "encryption-rotation")
+def test_it_survives_new_passwords(site: Site) -> None:
+    freehold("secrets", "rotate", seconds=3600)
+    works(site, site.groups["app"])
