@@ -138,7 +138,8 @@ class Service(Container, frozen=True):
     """A path that answers 200 while a replica can take requests. It is checked every second, with the service's name
     as `Host`, and may take 5 s. After two failed checks, the replica gets no requests: one that hangs, after 11 s.
     Without it, a web service is ready when its port is open, so a replica that hangs stays in use. A worker is then
-    ready when it has run for 5 s."""
+    ready when it has run for 5 s. With `confinement: standard`, `Host` is `localhost`, and any status below 400
+    counts."""
     metrics: MetricsPath = ""
     """Path for Prometheus, on the same port."""
     start_seconds: Annotated[int, forms.number(10, 86400)] | None = None

@@ -301,6 +301,7 @@ def _reached(service: Mapping[str, Any], network_prefix: str) -> dict[str, Any]:
         "network": f"{network_prefix}.{service['number']}",
         "port": int(service["port"]),
         "health": service["health"],
+        "is_standard": service.get("confinement") == "standard",
     } | ({"start_seconds": seconds} if (seconds := service.get("start_seconds")) else {})
 
 

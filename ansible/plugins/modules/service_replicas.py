@@ -116,6 +116,7 @@ class Host:
                 pre_deploy=bool(service["pre_deploy"] or service.get("is_job")),
                 is_singleton=bool(service.get("singleton")),
                 is_called=bool(service.get("is_called")),
+                is_standard=service.get("confinement") == "standard",
                 is_task=bool(service.get("task")),
                 start_seconds=service.get("start_seconds"),
             )

@@ -32,6 +32,11 @@ class Greeting(socketserver.BaseRequestHandler):
 class Page(BaseHTTPRequestHandler):
     """/SERVICE says who answers, and /SERVICE/HOST/PORT[/SECONDS] who answers there."""
 
+    def do_GET(self) -> None:
+        """Answer a health check like an application with a list of allowed hosts and a login page."""
+        self.send_response(302 if self.headers["Host"] == "localhost:8000" else 400)
+        self.end_headers()
+
     def do_POST(self) -> None:
         words = self.path.split("/")[2:]
         try:

@@ -26,6 +26,7 @@ pytestmark = pytest.mark.slow("fifteen minutes", "calls")
 PROGRAM = {"calls.py": Path(__file__).with_name("calls_program.py")}
 FAILOVER_SECONDS = 30
 BEGAN = int(time.time())
+AS_UNDER_DOCKER = {"confinement": "standard", "health": "/"}
 CALLS = {"api": "hidden", "solo": "solo", "front": "front"}
 
 
@@ -38,7 +39,7 @@ ENTRIES = {
     "hidden": {"command": ["serve"]},
     "solo": {"command": ["beat"], "singleton": True},
     "setup": {"command": ["job"], "kind": "job", "calls": CALLS, "after": ["hidden"]},
-    "front": {**web("front"), "singleton": True, "calls": CALLS, "after": ["setup"]},
+    "front": {**web("front"), "singleton": True, "calls": CALLS, "after": ["setup"], **AS_UNDER_DOCKER},
     "caller": {**web("caller"), "calls": CALLS},
     "stranger": {**web("stranger"), "calls": {"api": "solo"}},
 }

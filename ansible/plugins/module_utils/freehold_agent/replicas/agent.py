@@ -92,6 +92,7 @@ class Agent:
             start_seconds=entry.get("start_seconds"),
             is_singleton=entry.get("is_singleton", False),
             is_called=entry.get("is_called", False),
+            is_standard=entry.get("is_standard", False),
         )
 
     def _share(self, entry: dict[str, Any]) -> int:

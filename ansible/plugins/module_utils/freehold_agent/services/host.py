@@ -97,6 +97,8 @@ class Service:
     start_seconds: int | None = None
     is_singleton: bool = False
     is_called: bool = False
+    # With `confinement: standard`, its health check is like `curl --fail localhost`.
+    is_standard: bool = False
 
     @property
     def is_web(self) -> bool:
@@ -390,7 +392,8 @@ def ask_health(service: Service, replica: int) -> tuple[int, str]:
         line.connect()
         if not service.health:
             return http.client.OK, ""
-        line.request("GET", service.health, headers={"Host": service.name})
+        host = f"localhost:{service.port}" if service.is_standard else service.name
+        line.request("GET", service.health, headers={"Host": host})
         answer = line.getresponse()
         return answer.status, answer.read(500).decode(errors="replace").strip()
 
@@ -401,7 +404,8 @@ def is_ready(service: Service, replica: int) -> str:
         status, body = ask_health(service, replica)
     except (OSError, http.client.HTTPException) as error:
         return f"{service.address(replica)}:{service.port}{service.health}: {error}"
-    return "" if status == http.client.OK else f"{service.health} answers {status} {body}"
+    is_no_error = http.client.OK <= status < http.client.BAD_REQUEST
+    return "" if status == http.client.OK or (service.is_standard and is_no_error) else f"{service.health} answers {status} {body}"
 
 
 def _problem(units: Units, proxy: HostProxy, service: Service, replica: int) -> str:
