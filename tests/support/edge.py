@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import csv
-from collections.abc import Iterator, Mapping
+import re
+from collections.abc import Collection, Iterator, Mapping
 
 import yaml
 
@@ -27,11 +28,14 @@ def servers(statistics: str, host: str) -> list[Server]:
     return [row for row in rows if row["svname"] == host]
 
 
-def unused(statistics: str) -> list[str]:
+def unused(statistics: str, singletons: Collection[str] = ()) -> list[str]:
     """Return a complaint for each server that HAProxy does not use. Backends `local.*` repeat the state of its host."""
+    rows = list(csv.DictReader(statistics.removeprefix("# ").splitlines()))
+    served = {row["pxname"] for row in rows if row["svname"] == "BACKEND" and row["act"] == "1"}
     return [
         f"{row['pxname']}/{row['svname']} is {row['status']}"
-        for row in csv.DictReader(statistics.removeprefix("# ").splitlines())
+        for row in rows
+        if not (row["pxname"] in served and re.split("[_.]", row["pxname"])[0] in singletons)
         if row["svname"] not in ("FRONTEND", "BACKEND") and not row["status"].startswith(("UP", "no check"))
         if not row["pxname"].startswith("local.")
     ]

@@ -168,6 +168,10 @@ def _rabbitmq(site: Site) -> list[str]:
 
 def _edge(site: Site) -> list[str]:
     said, holders = [], []
+    locks = site.ask_all(
+        site.groups["app"], "sudo find /run -maxdepth 2 -path '/run/freehold-singletons/*' -printf '%f '"
+    )
+    singletons = [name for text in locks.values() if isinstance(text, str) for name in text.split()]
     command = f"systemctl show -P ActiveState keepalived; ip -4 -oneline address | grep -cF ' {site.vip}/'; {edge.ASK}"
     for host, answer in site.ask_all(site.groups["edge"], command).items():
         if isinstance(answer, HostError):
@@ -175,7 +179,7 @@ def _edge(site: Site) -> list[str]:
             continue
         keepalived, held, statistics = answer.split("\n", 2)
         holders += [host] * int(held)
-        said += [f"edge: {host}: {problem}" for problem in edge.unused(statistics)]
+        said += [f"edge: {host}: {problem}" for problem in edge.unused(statistics, singletons)]
         if site.vip and keepalived != "active":
             said.append(f"edge: {host}: keepalived is not running")
     if len(holders) != 1:

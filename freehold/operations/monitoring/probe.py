@@ -30,6 +30,7 @@ PATRONI = "/etc/freehold/patroni/patroni.yml"
 SPREAD = "/etc/valkey/spread.json"
 STORES = {"valkey": SPREAD, "rabbitmq": "/etc/rabbitmq/rabbitmq.conf"}
 OPEN_VOLUME = "/var/lib/freehold-volumes/{}/open"
+SINGLETONS, LOCKS = "/etc/freehold/singletons.json", "/run/freehold-singletons"
 OWN_VALKEYS = "/etc/valkey/own/*.server.conf"
 # `or` drops rows on its right whose labels are on its left too. It compares the metric's name only where `on` has it.
 COUNTS = (
@@ -256,6 +257,13 @@ def memory_kills(service: str = "[a-z0-9-]+") -> dict[str, list[int]]:
     return found
 
 
+def singletons() -> dict[str, bool]:
+    """Return for each singleton that this host can run whether it has the lock."""
+    with open(SINGLETONS, encoding="utf-8") as file:
+        names = [one["service"]["name"] for one in json.load(file)["singletons"]]
+    return {name: os.path.exists(f"{LOCKS}/{name}") for name in names}
+
+
 def status(shown: str, etcd_port: str, vip: str = "") -> dict[str, Any]:
     """Return the state of this host and its clusters. `shown` has UNIT:PACKAGE for each unit, with commas."""
     packages = dict(one.split(":") for one in shown.split(","))
@@ -283,6 +291,8 @@ def status(shown: str, etcd_port: str, vip: str = "") -> dict[str, Any]:
     if "prometheus" in known:
         answers["alerts"] = tell(alerts)
         answers["counts"] = tell(counts)
+    if os.path.exists(SINGLETONS):
+        answers["singletons"] = tell(singletons)
     if os.path.exists(PUBLIC_CERTIFICATE):
         answers["public_certificate"] = tell(public_certificate)
     answers["holds_vip"] = bool(vip) and vip in run("ip", "-4", "address", "show", "to", vip)

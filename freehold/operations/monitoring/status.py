@@ -80,6 +80,7 @@ class Status:
     valkeys: dict[str, list[str]] = field(default_factory=dict)
     queues: dict[str, str] = field(default_factory=dict)
     replicas: dict[str, Count] = field(default_factory=dict)
+    singletons: dict[str, list[str]] = field(default_factory=dict)
     tiers: dict[str, Count] = field(default_factory=dict)
     alerts: list[str] | None = None
     alert_receivers: list[str] = field(default_factory=list)
@@ -150,6 +151,7 @@ def summarise(inventory: str, variables: Answers, answers: Answers) -> Status:
     _add_idle_stores(status, answers)
     _add_leaders(status, answers)
     _add_own_valkeys(status, answers)
+    _add_singletons(status, answers)
     _add_alerts(status, answers)
     _add_restarts(status, answers)
     _add_patches(status)
@@ -291,6 +293,16 @@ def _runs(status: Status, group: str) -> bool:
     return group not in status.idle_stores and any(group in host.groups for host in status.hosts.values())
 
 
+def _add_singletons(status: Status, answers: Answers) -> None:
+    """Add the host of each singleton."""
+    for host, answer in answers.items():
+        for found in _each({host: answer}, "singletons"):
+            for name, has_lock in found.items():
+                status.singletons.setdefault(name, []).extend([host] * has_lock)
+    for name, hosts in status.singletons.items():
+        status.problems += _unless_one(f"singleton {name}", hosts)
+
+
 def _add_alerts(status: Status, answers: Answers) -> None:
     """Add the alerts that fire on any Prometheus, and what is wrong with alerting itself."""
     seen = list(_each(answers, "alerts"))
@@ -379,6 +391,7 @@ def _print(status: Status) -> None:
         "RabbitMQ queues": ", ".join(sorted(f"{queue} {host}" for queue, host in status.queues.items())) or "none",
         "not started": ", ".join(status.idle_stores),
         "replicas by load": ", ".join(f"{name} {count}" for name, count in status.replicas.items()),
+        "singletons": ", ".join(f"{name} {'+'.join(hosts) or 'nowhere'}" for name, hosts in status.singletons.items()),
         "hosts by load": ", ".join(f"{name} {count}" for name, count in status.tiers.items()),
         "alerts that fire": "unknown" if status.alerts is None else ", ".join(status.alerts) or "none",
         "alert receivers": ", ".join(status.alert_receivers) or NO_RECEIVERS,

@@ -144,6 +144,8 @@ def test_each_runs_as_often_as_its_entry_says(site):
     assert converge() == set()
     assert len(printed(site, "setup", "job reached")) <= 1  # none if an earlier test has left its record
     assert "wrong" not in freehold("status", "solo")
+    shown = json.loads(freehold("status", "--json"))["singletons"]
+    assert shown == {name: hosts_of(site, name) for name in ("solo", "front")}
 
 
 def test_a_call_reaches_any_port_on_any_host_and_the_local_replica_first(site):

@@ -405,7 +405,11 @@ def is_ready(service: Service, replica: int) -> str:
     except (OSError, http.client.HTTPException) as error:
         return f"{service.address(replica)}:{service.port}{service.health}: {error}"
     is_no_error = http.client.OK <= status < http.client.BAD_REQUEST
-    return "" if status == http.client.OK or (service.is_standard and is_no_error) else f"{service.health} answers {status} {body}"
+    return (
+        ""
+        if status == http.client.OK or (service.is_standard and is_no_error)
+        else f"{service.health} answers {status} {body}"
+    )
 
 
 def _problem(units: Units, proxy: HostProxy, service: Service, replica: int) -> str:
