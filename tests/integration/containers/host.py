@@ -43,6 +43,8 @@ class Host:
         """Switch it on."""
         podman("start", self.name)
         self.ask("until systemctl is-system-running 2>&1 | grep -Eq 'running|degraded'; do sleep 0.2; done")
+        # As on a server. In a container, systemd leaves mounts private.
+        self.ask("mount --make-rshared /")
 
     def add_image(self, name: str, lines: str, *options: str) -> None:
         """Derive an image from `programs`, with these lines of a Dockerfile and these options of `podman build`."""

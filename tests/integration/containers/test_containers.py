@@ -205,6 +205,14 @@ def test_no_disk_outlives_its_container(host: Host) -> None:
     assert host.ask("grep -E '/merged |/userdata/' /proc/1/mounts || true") == ""
 
 
+def test_a_container_that_started_later_does_not_keep_the_disk_of_another(host: Host) -> None:
+    for service in ("plain", "switch-user"):
+        start(host, service)
+    assert len(disks(host)) == 2
+    host.ask("systemctl stop svc-plain@1")
+    assert len(disks(host)) == 1
+
+
 def test_no_disk_outlives_a_power_cut(host: Host) -> None:
     start(host, "plain")
     host.inside("plain", "head -c 50M /dev/urandom >/large; sync /large")
