@@ -337,8 +337,10 @@
         services: "{{ [service_echo | combine(service_standard)] }}"
 
     - name: Restart both replicas
-      ansible.builtin.command: systemctl restart svc-echo@1 svc-echo@2
-      changed_when: true
+      ansible.builtin.systemd_service:
+        name: "svc-echo@{{ item }}.service"
+        state: restarted
+      loop: [1, 2]
 
     - name: Check that root can write anywhere up to the size of its disk, and that another user can read the secrets
       ansible.builtin.command: "{{ service_container }} sh -c {{ item.script | quote }}"
@@ -351,7 +353,7 @@
         - {script: rm /large; touch /run/secrets/x, prints: Read-only file system}
         - {script: setpriv --reuid=33 --regid=33 --clear-groups cat /run/secrets/ca.crt, prints: BEGIN CERTIFICATE}
         - {script: cat /etc/echo.conf, prints: delivered}
-        - {script: cat /proc/1/status, prints: "CapBnd:\t00000000800405fb"}
+        - {script: grep CapBnd /proc/1/status, prints: 00000000800405fb}
 
     - name: Check that other users of the host still cannot read the secrets
       ansible.builtin.command: runuser -u nobody -- cat /etc/freehold/services/echo/secrets/orders_hmac_key
