@@ -7,16 +7,23 @@ from typing import Any
 
 from freehold.model import passwords
 from freehold.model.needs import KINDS
+from freehold.model.services import read_only
 
 Entry = Mapping[str, Any]
 # The key of `topology_needs` that lists the stores of a kind.
 LISTS = {"postgres": "databases", "valkey": "valkeys"}
 
 
+def has_trusted_database(entries: Iterable[Entry]) -> bool:
+    """Return whether one of the entries of `services` needs no login for its database."""
+    needs = (service.needs.get("postgres") for service, _ in read_only(entries, "needs"))
+    return any(need and need.is_trusted for need in needs)
+
+
 def trusted_stores(needs: Entry, services: Sequence[Entry], network_prefix: str) -> list[dict[str, Any]]:
     """Return the stores of `topology_needs` that trust one of these services, with the `gateways` and the `port`."""
     return [
-        {"kind": kind, "name": one["name"], "owner": one.get("owner"), "port": usual[0], "gateways": gateways}
+        one | {"kind": kind, "port": usual[0], "gateways": gateways}
         for kind, key in LISTS.items()
         for one in needs[key]
         if (usual := KINDS[kind].usual_port)

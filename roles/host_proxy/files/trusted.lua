@@ -1,5 +1,5 @@
 -- Logs in to a store for a client of a need with `trusted` (docs/decisions/0064-trusted-stores.md). Each action changes
--- the first message of a connection. All later bytes pass without Lua.
+-- the first message of a connection.
 
 -- PostgreSQL: https://www.postgresql.org/docs/current/protocol-message-formats.html
 local VERSION_3, CANCEL, TLS, GSS = 3, 80877102, 80877103, 80877104
@@ -28,7 +28,9 @@ core.register_action("postgres_login", { "tcp-req" }, function(txn, user, databa
   if code and code >> 16 == VERSION_3 then
     local fields = { "user", user, "database", database }
     for name, value in body:gmatch("([^\0]+)\0([^\0]*)\0") do
-      if name ~= "user" and name ~= "database" then
+      if name == "database" and (value == "postgres" or value == "template1") then
+        txn:set_var("txn.may_create", true)
+      elseif name ~= "user" and name ~= "database" then
         fields[#fields + 1] = name .. "\0" .. value
       end
     end
@@ -39,6 +41,62 @@ core.register_action("postgres_login", { "tcp-req" }, function(txn, user, databa
   end
   txn:set_var("txn.logged_in", true)
 end, 2)
+
+-- Programs create their database or an extension if it seems to be missing. The platform has created both, and
+-- PostgreSQL's refusal would stop them. `filter lua.postgres_existing` changes a query that starts with such a command.
+local MAX_QUERY_BYTES = 8192
+local EXISTS = "DO $$BEGIN RAISE duplicate_database USING MESSAGE = 'database already exists'; END$$"
+
+-- Returns the query that PostgreSQL gets. `extensions` has names between commas.
+local function with_existing(query, extensions)
+  local at = query:match("^%s*()")
+  while query:sub(at, at + 1) == "--" do at = query:match("^[^\n]*%s*()", at) end
+  local kind, after, name = query:lower():match('^create%s+(%a+)%s+()"?([%w_-]+)', at)
+  if kind == "database" then return EXISTS end
+  if kind ~= "extension" or not extensions:find("," .. name .. ",", 1, true) then return query end
+  return query:sub(1, after - 1) .. "IF NOT EXISTS " .. query:sub(after)
+end
+
+-- Returns the bytes that PostgreSQL gets, or nothing unless they are complete messages.
+local function with_messages(data, extensions)
+  local messages, at = {}, 1
+  while at + 4 <= #data do
+    local kind, length = string.unpack(">c1I4", data, at)
+    if length < 4 or at + length > #data then return end
+    local body = data:sub(at + 5, at + length)
+    -- A Query has only its text. A Parse has a name first.
+    local before, query, rest = body:match(kind == "P" and "^([^\0]*\0)([^\0]*)(\0.*)" or "^(\0?)([^\0]*)(\0)$")
+    if query and (kind == "Q" or kind == "P") then body = before .. with_existing(query, extensions) .. rest end
+    messages[#messages + 1], at = string.pack(">c1I4", kind, #body + 4) .. body, at + length + 1
+  end
+  return at == #data + 1 and table.concat(messages)
+end
+
+local Existing = { id = "postgres_existing", flags = 0 }
+Existing.__index = Existing
+
+function Existing.new()
+  return setmetatable({}, Existing)
+end
+
+-- Other connections pass without Lua.
+function Existing:start_analyze(txn, channel)
+  self.extensions = txn:get_var("txn.extensions")
+  if not channel:is_resp() and (self.extensions or txn:get_var("txn.may_create")) then
+    filter.register_data_filter(self, channel)
+  end
+end
+
+function Existing:tcp_payload(_, channel)
+  local length = channel:input()
+  if length == 0 or length > MAX_QUERY_BYTES then return end
+  local data = channel:data(0, length)
+  if not (data:find("CREATE", 1, true) or data:find("create", 1, true)) then return end
+  local changed = with_messages(data, self.extensions or "")
+  if changed and changed ~= data then channel:set(changed, 0, length) end
+end
+
+core.register_filter(Existing.id, Existing, function(class) return class end)
 
 -- Valkey: https://valkey.io/topics/protocol/
 local MAX_LOGIN_WORDS, MAX_LOGIN_BYTES = 7, 4096

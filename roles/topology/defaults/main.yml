@@ -83,6 +83,9 @@ topology_optional_access: "{{ topology_components.optional_access }}"
 topology_calls: >-
   {{ services | freehold.platform.with_compose(topology_compose_services, topology_application)
      | select('mapping') | map(attribute='calls', default='') | select | length > 0 }}
+topology_has_trusted_database: >-
+  {{ services | freehold.platform.with_compose(topology_compose_services, topology_application)
+     | select('mapping') | freehold.platform.has_trusted_database }}
 topology_published: {}
 topology_tcp: >-
   {{ services | freehold.platform.with_compose(topology_compose_services, topology_application)
@@ -206,7 +209,6 @@ topology_unused_stores: >-
 # Stores that are not started, because nothing has used them yet. tasks/idle_stores.yml finds them.
 topology_idle_stores: []
 
-topology_has_trusted_database: "{{ topology_needs.databases | selectattr('trusted', 'defined') | length > 0 }}"
 topology_own_valkeys: "{{ topology_needs | freehold.platform.own_valkeys(topology_ports) }}"
 topology_valkey_hosts: >-
   {{ groups['valkey'] | default([]) | difference(groups['shard'] | default([])) | sort

@@ -126,6 +126,8 @@ def _numbered(entry: dict[str, Any], number: int) -> dict[str, Any]:
     result = {"image": IMAGE, **copy.deepcopy(entry), "name": f"{entry['name']}{number}", "number": number}
     for route in result.get("routes", []):
         route["host"] = f"n{number}.{route['host']}"
+    if "init" in (database := result.get("needs", {}).get("postgres", {})):
+        database["name"] += str(number)
     if "publish" in result:
         result["publish"]["port"] = 10000 + number
     return result

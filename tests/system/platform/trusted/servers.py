@@ -22,7 +22,16 @@ from tests.static.inventory.conftest import Inventory, run_playbook
 PACKAGES = (
     *("etcd-server", "haproxy", "iproute2", "nftables", "openssl", "patroni", "pgbouncer", "valkey-server"),
     *("postgresql-17", "postgresql-17-pgvector", "postgresql-17-postgis-3", "python3-etcd", "python3-psycopg2"),
-    *("python3-asyncpg", "python3-cryptography", "python3-redis", "python3-celery", "ruby", "ruby-redis-client"),
+    *(
+        "python3-asyncpg",
+        "python3-cryptography",
+        "python3-redis",
+        "python3-celery",
+        "ruby",
+        "ruby-redis-client",
+        "ruby-activerecord",
+        "ruby-pg",
+    ),
 )
 VALKEY = {"own": "{{ __valkey_own_runtime[0] }}", "part": "server"}
 # Host, role, its template, and the name of the result.

@@ -170,6 +170,43 @@ def test_programs_use_the_extensions(servers: Servers) -> None:
     assert sql(servers, f"SET client_min_messages = warning; {create} {query}") == "5|3857"
 
 
+@pytest.mark.parametrize("query", ["CREATE EXTENSION vector", '-- Migration 1\ncreate extension "postgis"; SELECT 1'])
+def test_a_migration_can_create_an_extension_of_the_need(servers: Servers, query: str) -> None:
+    assert "already exists, skipping" in sql(servers, query)
+    assert "permission denied" in sql(servers, query, "user=app dbname=postgres", service=2)
+
+
+def test_rails_finds_that_its_database_exists(servers: Servers) -> None:
+    program = """
+        settings = {adapter: "postgresql", host: "10.89.2.1", username: "zammad", database: "zammad_production"}
+        ActiveRecord::Base.establish_connection(settings)
+        ActiveRecord::Tasks::DatabaseTasks.create(ActiveRecord::Base.connection_db_config)
+    """
+    ruby = ["sh", "-c", 'ruby -ractive_record -e "$0" 2>&1', program]
+    assert servers.run(*ruby, service=2) == "Database 'zammad_production' already exists"
+
+
+def test_only_commands_are_changed_and_never_data(servers: Servers) -> None:
+    program = """
+        import io, random
+        async def main():
+            one = await asyncpg.connect(host=HOST, user="app", database="postgres")
+            try:
+                await one.fetch("CREATE DATABASE app")
+            except asyncpg.DuplicateDatabaseError:
+                print("exists")
+            words = ["CREATE DATABASE app;", "CREATE EXTENSION vector;", "create"]
+            texts = [word * random.randrange(1, size) for word in words for size in (2, 400, 4000) for _ in range(50)]
+            print(all([await one.fetchval("SELECT $1::text", text) == text for text in texts]))
+            print(all([await one.fetchval(f"SELECT '{text}'") == text for text in texts]))
+            await one.execute("CREATE TEMPORARY TABLE copied (line text)")
+            await one.copy_records_to_table("copied", records=[[text] for text in texts * 5])
+            print(sorted(row[0] for row in await one.fetch("SELECT * FROM copied")) == sorted(texts * 5))
+        asyncio.run(main())
+    """
+    assert python(servers, program).split() == ["exists", *["True"] * 3]
+
+
 def test_init_scripts_have_run_once(servers: Servers) -> None:
     assert servers.converge()["did"] == []
     query = "SELECT line, tableowner, has_table_privilege('shop', 'seen', 'INSERT') FROM seen, pg_tables"
