@@ -8,7 +8,8 @@
     stdin: |
       SELECT format('ALTER DATABASE %I IS_TEMPLATE false', datname), format('DROP DATABASE %I WITH (FORCE)', datname)
       FROM pg_database
-      WHERE datname = '{{ service }}' AND pg_get_userbyid(datdba) = '{{ service }}_owner' AND NOT pg_is_in_recovery()
+      WHERE datname IN ('{{ service }}', '{{ service }}_init') AND pg_get_userbyid(datdba) = '{{ service }}_owner'
+        AND NOT pg_is_in_recovery()
       \gexec
       SELECT 'DROP ROLE ' || string_agg(quote_ident(rolname), ', ') FROM pg_roles
       WHERE rolname ~ '^{{ service }}(_owner)?(_rotation)?$' AND NOT pg_is_in_recovery()

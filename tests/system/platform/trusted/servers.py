@@ -1,4 +1,4 @@
-"""Debian's Patroni, PostgreSQL, Valkey and HAProxy with rendered files, in one container. This needs no lab."""
+"""Debian's Patroni, PostgreSQL, PgBouncer, Valkey and HAProxy with rendered files, in one container, without a lab."""
 
 from __future__ import annotations
 
@@ -40,6 +40,9 @@ TEMPLATES = (
     ("app1", "firewall", "freehold.nft", "firewall.nft"),
     ("data1", "patroni", "patroni.yml", "data1.yml"),
     ("data2", "patroni", "patroni.yml", "data2.yml"),
+    ("data1", "pgbouncer", "pgbouncer.ini", "pgbouncer.ini"),
+    ("data1", "pgbouncer", "pgbouncer_hba.conf", "hba.conf"),
+    ("data1", "pgbouncer", "ident.conf", "ident.conf"),
     ("data1", "valkey", "own-server.conf", "valkey.conf"),
     ("data1", "valkey", "own.acl", "valkey.acl"),
 )

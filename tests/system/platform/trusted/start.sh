@@ -24,12 +24,13 @@ for number in $(seq "$1"); do
 done
 nft --file /given/firewall.nft
 
-mkdir -p $pki /etc/freehold/patroni /etc/host-proxy /run/host-proxy /usr/local/lib/freehold /etc/valkey/own
+useradd --system pgbouncer
+mkdir -p $pki /etc/freehold/{patroni,pgbouncer} /etc/host-proxy /run/host-proxy /usr/local/lib/freehold /etc/valkey/own
 cd $pki
 new=(openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -quiet)
 "${new[@]}" -subj /CN=ca -addext keyUsage=keyCertSign -keyout ca.key -out ca.crt
 names=IP:192.0.2.49,IP:192.0.2.50,DNS:data1.freehold.internal,DNS:data2.freehold.internal
-for unit in host_proxy:haproxy patroni:postgres valkey:valkey; do
+for unit in host_proxy:haproxy patroni:postgres pgbouncer:pgbouncer valkey:valkey; do
     name=${unit%:*}
     "${new[@]}" -CA ca.crt -CAkey ca.key -addext "subjectAltName=$names" -addext basicConstraints=CA:false \
         -subj "/O=Freehold/OU=$name/CN=app1.freehold.internal" -keyout "$name.key" -out "$name.crt"
@@ -44,9 +45,11 @@ mkdir /etc/systemd/system/patroni.service.d
 printf '[Unit]\nConditionPathExists=\n[Service]\nExecStart=\nExecStart=/usr/bin/patroni /etc/freehold/patroni\n' \
     > /etc/systemd/system/patroni.service.d/test.conf
 systemctl daemon-reload
-# The host proxy only checks that PgBouncer's port is open.
-sed -i 's/^listen_addr.*/listen_addr = */' /etc/pgbouncer/pgbouncer.ini
-systemctl start pgbouncer
+
+install -m 0644 /given/{pgbouncer.ini,hba.conf,ident.conf} /etc/freehold/pgbouncer/
+# For data2, the host proxy only checks that the port is open.
+sed -i 's/^listen_addr.*/&,192.0.2.50/' /etc/freehold/pgbouncer/pgbouncer.ini
+systemd-run --quiet --uid=pgbouncer --property=RuntimeDirectory=pgbouncer pgbouncer /etc/freehold/pgbouncer/pgbouncer.ini
 
 install -d -o valkey /var/lib/valkey/own/shop
 install -m 0644 /given/valkey.acl /etc/valkey/own/shop.server.acl

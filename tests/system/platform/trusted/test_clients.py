@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import textwrap
 from collections.abc import Iterator
 from typing import Any
@@ -331,6 +332,15 @@ def test_the_commands_of_job_queues_and_caches_are_allowed(servers: Servers) -> 
 
 def test_the_port_with_a_password_still_needs_it(servers: Servers) -> None:
     assert "NOAUTH" in servers.refusal("valkey-cli", "-e", "-h", "10.89.6.1", "-p", "15479", "PING", service=PLAIN)
+
+
+def test_the_database_still_has_its_port_with_a_password(servers: Servers) -> None:
+    users = json.loads((servers.folder / "member.json").read_text())["users"]
+    password = {one["name"]: one["password"] for one in users}
+    for user, service in (("shop_owner", 1), ("shop", PLAIN)):
+        login = f"port=15432 dbname=shop sslmode=require user={user}"
+        assert sql(servers, WHO, f"{login} password={password[user]}", service) == f"{user}|shop"
+        assert "authentication failed" in sql(servers, WHO, f"{login} password=changeme", service)
 
 
 def test_clients_follow_the_primary_also_after_a_reload(servers: Servers) -> None:
