@@ -23,9 +23,9 @@ from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.s
     wait_ready,
 )
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.record import ARGUMENTS, Record
-from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.rolling import Roll
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.singletons import locks
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import wait_for
+from ansible_collections.freehold.platform.plugins.module_utils.service_rolling import Roll
 from ansible_collections.freehold.platform.plugins.module_utils.service_timers import Timers
 
 DOCUMENTATION = r"""

@@ -5,10 +5,16 @@ from __future__ import annotations
 import time
 from dataclasses import dataclass
 
-from ..processes import FailedError
-from ..waiting import wait_for
-from .host import HostProxy, Service, Units, stop_after_last_request, wait_ready
-from .listening import is_listening
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.processes import FailedError
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.host import (
+    HostProxy,
+    Service,
+    Units,
+    stop_after_last_request,
+    wait_ready,
+)
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.listening import is_listening
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import wait_for
 
 
 @dataclass(frozen=True)
