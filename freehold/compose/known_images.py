@@ -38,6 +38,8 @@ TOOLS = (
     r"smtp4dev|inbucket|flower|jaeger|all-in-one|kibana|prometheus|dozzle|portainer(-ce)?|(kafka|temporal)-ui|"
     r"selenium|standalone-chrom\w+|tika|gotenberg|ollama"
 )
+# Applications that create databases, or need one with another locale.
+WITH_OWN_DATABASES = ("odoo", "auto-setup", "synapse")
 CONSOLES = r"(aws|wp)?-?cli|composer|npm|artisan|shell|console|toolbox"
 NEEDLESS = {
     r"certbot|acme-companion|letsencrypt-nginx-proxy-companion|docker-gen": "the edge gets the certificates",

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from freehold.compose import known_images, program_keys
@@ -45,7 +45,9 @@ def published(service: Service) -> list[Port]:
             raise service.fields.wrong("ports", "a list of ports such as 8080:80")
         is_local = bool(one.text("host_ip").strip("0.:[]"))
         found.append(Port(number, one.text("published"), one.text("protocol") or "tcp", is_local))
-    return found
+    # A port that is also open for UDP belongs to another protocol, except for HTTP/3.
+    both = {one.number for one in found if one.protocol == "udp"} - set(USUAL)
+    return [replace(one, protocol="tcp+udp") if one.number in both else one for one in found]
 
 
 def of_http(service: Service) -> int:

@@ -128,7 +128,9 @@ def _of_postgres(service: Service, scripts: dict[str, bytes], clients: list[Serv
         variables = {
             name for name, value in (one.fields.pairs("environment") | one.environment).items() if value != "false"
         }
-        if _CREATES.search(" ".join([*one.words("entrypoint"), *one.words("command"), *variables])):
+        if one.program in known_images.WITH_OWN_DATABASES or _CREATES.search(
+            " ".join([*one.words("entrypoint"), *one.words("command"), *variables])
+        ):
             yield "the application creates its database itself"
     databases = set()
     for one in clients:

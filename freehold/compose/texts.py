@@ -35,7 +35,8 @@ def slug(text: str) -> str:
     return re.sub("[^a-z0-9]+", "-", text.lower()).strip("-")
 
 
-def short_name(*parts: str) -> str:
-    """Return the name of a service or a volume. One that is too long keeps its start, and gets a checksum."""
-    name = slug("-".join(parts))
-    return name if len(name) <= MAX_NAME else f"{name[:33].rstrip('-')}-{hashlib.sha256(name.encode()).hexdigest()[:6]}"
+def short_name(project: str, *parts: str) -> str:
+    """Return the name of a service or a volume. One that is too long keeps the project's, and gets a checksum."""
+    name = slug("-".join((project, *parts)))
+    start = name[: max(len(project), MAX_NAME - 7)].rstrip("-")
+    return name if len(name) <= MAX_NAME else f"{start}-{hashlib.sha256(name.encode()).hexdigest()}"[:MAX_NAME]

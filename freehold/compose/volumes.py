@@ -119,11 +119,9 @@ def _named(service: Service, mount: Mount, project: Project) -> str:
     known = [item.partition(":")[0] for one in project.previous for item in one.get("volumes", [])]
     known += [str(one.get("volume")) for one in project.inventory.grants if one["project"] == project.name]
     is_whole = declared.text("name") or declared.flag("external")
-    return (
-        short_name(name)
-        if is_whole and (name in known or name.startswith(f"{project.name}-"))
-        else short_name(project.name, name)
-    )
+    if is_whole and name in known:
+        return name
+    return short_name(project.name, name.removeprefix(f"{project.name}-") if is_whole else name)
 
 
 def _unnamed(service: Service, folder: str) -> list[tuple[str, Mount]]:
@@ -135,18 +133,18 @@ def _unnamed(service: Service, folder: str) -> list[tuple[str, Mount]]:
             f"Each replica has its own {folder}, and loses it when it stops. A named volume would stay."
         )
         return []
-    return [(short_name(service.name, folder), Mount("volume", "", folder))]
+    return [(_name_of(service, folder), Mount("volume", "", folder))]
+
+
+def _name_of(service: Service, folder: str) -> str:
+    return short_name(service.project, service.name.removeprefix(service.project), folder)
 
 
 def _of_image(service: Service) -> list[str]:
     """Return the folders that its image declares as volumes. Until it is built, those of the last deploy count."""
     before = [item.split(":")[:2] for item in service.previous.get("volumes", [])]
     declared = service.declared.volumes if service.declared else None
-    return (
-        [folder for name, folder in before if name == short_name(service.name, folder)]
-        if declared is None
-        else [*declared]
-    )
+    return [folder for name, folder in before if name == _name_of(service, folder)] if declared is None else [*declared]
 
 
 def _of_folder(service: Service, mount: Mount) -> str:

@@ -81,8 +81,11 @@ argument_specs:
           external:
             description: An entry of C(external).
             type: str
+          calls:
+            description: A service outside the project that its services may call.
+            type: str
           egress:
-            description: A target that the inventory adds to C(topology_endpoints).
+            description: An address with its port, or a target that the inventory adds to C(topology_endpoints).
             type: str
           extension:
             description: An extension of PostgreSQL that only a superuser may create.

@@ -49,7 +49,7 @@ class Shop:
         found = list(entries(plan).values())
         others = [one for one in self.inventory.services if one not in plan.previous]
         self.inventory = replace(
-            self.inventory, services=others + found, projects={"shop": found}, owners={"shop": plan.owner}
+            self.inventory, services=[*others, *found], projects={"shop": found}, owners={"shop": plan.owner}
         )
 
 

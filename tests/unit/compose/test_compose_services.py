@@ -6,7 +6,10 @@ from dataclasses import replace
 
 import pytest
 
+from freehold import paths
 from freehold.compose import record, report
+from freehold.compose.inventory import GRANTS
+from freehold.controller import specs
 from tests.unit.compose.projects import DOMAIN, HOSTS, Shop, entries, said
 from tests.unit.compose.test_compose_grants import printed_grants
 
@@ -131,6 +134,7 @@ def test_services_call_those_on_their_networks_by_all_names(shop: Shop) -> None:
 def test_other_projects_and_private_servers_take_one_line(shop: Shop, web: str, grant: dict[str, str]) -> None:
     lines = printed_grants(shop.plan(services := f"web: {{image: app, {web}}}"))
     assert lines == [{"project": "shop", **grant}]
+    assert grant.keys() <= specs.read(paths.ROLES / "service").options[GRANTS]["options"].keys()
     shop.inventory = replace(HOSTS, grants=lines)
     entry = shop.entries(services)["web"]
     assert {*grant.values()} <= {*entry["egress"], *entry["calls"].values()}
@@ -164,6 +168,9 @@ def test_names_of_variables_that_the_vault_lacks_are_settings(shop: Shop) -> Non
 def test_long_names_are_shortened_and_stay_apart(shop: Shop) -> None:
     found = shop.entries(f"{'a' * 40}1: {{image: app}}, {'a' * 40}2: {{image: app}}")
     assert len({one["name"] for one in found.values()}) == 2
+    shop.write({".env": f"COMPOSE_PROJECT_NAME={'p' * 35}"})
+    entry = shop.entries("webserver: {image: app, volumes: [/data]}")["webserver"]
+    assert entry["name"][:36] == entry["volumes"][0][:36] == f"{'p' * 35}-"
 
 
 def test_a_released_project_keeps_its_entries_until_its_file_switches(shop: Shop) -> None:

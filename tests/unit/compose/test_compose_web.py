@@ -29,6 +29,7 @@ def labelled(key: str, rule: str, *more: str) -> str:
     ("services", "wanted"),
     [
         (WEB, ["/ web:8000"]),
+        ("sync: {image: app, ports: [22000, 22000/udp, 8384]}", ["/ sync:8384"]),
         (
             "web: {image: app, ports: ['127.0.0.1:80:3000']}, stream: {image: b, ports: ['127.0.0.1:4000:4000']}",
             ["/ web:3000"],
