@@ -25,8 +25,8 @@ PORTS = {
     "https": 443,
     "http": 80,
 }
-_URL = re.compile(r"(?P<kind>[\w+]+)://(?:[^\s/]*@)?(?P<host>[\w.-]+)(?::(?P<port>\d{1,5}))?")
-_PAIRS = re.compile(r"(?i)\b(?:host|server)=(?P<host>[\w.-]+)(?:[,:]|.*?\bport=)?(?P<port>\d{1,5})?")
+_URL = re.compile(r"(?P<kind>[\w+]{1,30})://(?:[^\s/]*@)?(?P<host>[\w.-]+)(?::(?P<port>\d{1,5}))?")
+_PAIRS = re.compile(r"(?i)\b(?:host|server)=(?P<host>[\w.-]+)(?:[,:]|.{0,200}?\bport=)?(?P<port>\d{1,5})?")
 _PRIVATE_NAME = re.compile(r".*\.(internal|local|lan|home|corp|intranet|home\.arpa|rds\.amazonaws\.com)")
 _DOCKER_HOST = re.compile(r"(host|gateway)\.(docker|containers)\.internal|172\.17\.0\.1")
 

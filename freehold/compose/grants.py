@@ -19,7 +19,7 @@ from freehold.compose.service import Service
 from freehold.model.needs import OWN_KINDS
 from freehold.model.needs.bucket import VOLUME_PREFIX
 
-SAMPLE_SHOP = "if that is the sample shop, `sample_shop_enabled: false` in the inventory removes it"
+SAMPLE_SHOP = "if that is the sample shop, turn it off: docs/reference/services.md#without-the-sample-shop"
 # What a project can own, by the key of a grant.
 OWNED = {"service": "name", **{name: kind.noun for name, kind in OWN_KINDS.items()}, "volume": "volume"}
 # What only the inventory can give.

@@ -48,7 +48,7 @@ def _ends(service: Service) -> bool:
     restart = condition or service.fields.text("restart")
     # Of `migrate && serve`, the last command counts.
     last = re.split(r"&&|;|\n", " ".join(service.words("entrypoint") + service.words("command")).strip("; \n"))[-1]
-    text = f"{service.key} {last}".lower()
+    text = f"{service.key} {last[:1000]}".lower()
     is_named, is_never_restarted = ENDS.search(text), restart in ("no", "none", "false")
     if restart in ("always", "unless-stopped", "any") or (STAYS.search(text) and not ENDS.search(service.key)):
         return False

@@ -37,7 +37,7 @@ def replace(project: Project) -> list[Proxied]:
         program = _program(one)
         if not program or not one.may_be_replaced or one.extension.values.get("routes"):
             continue
-        has_socket = any(mount.source.endswith(".sock") for mount in mounts.of(one))
+        has_socket = any(mount.source.endswith(("docker.sock", "podman.sock")) for mount in mounts.of(one))
         is_discovering = bool(re.fullmatch(DISCOVERING, program)) or has_socket
         has_tls = any(port.number == 443 or port.outside == "443" for port in ports.published(one))
         if not (is_discovering or has_tls):
@@ -57,7 +57,10 @@ def replace(project: Project) -> list[Proxied]:
         one.outcome = "replaced by the edge"
         if routes and not project.previous:
             one.notes.append("The edge takes over its routes and TLS, but not its other settings, such as headers.")
-        found += routes
+        found = [
+            Proxied(each.service, changed(each.rule, obstacle=each.rule.obstacle or config.guard))
+            for each in (*found, *routes)
+        ]
     return [one for one in found if not one.service.outcome]
 
 

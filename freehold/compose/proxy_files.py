@@ -17,18 +17,28 @@ from freehold.errors import UserError
 
 NAME = re.compile(r"Caddyfile|.*\.(conf|template|caddy|ya?ml)")
 _TARGET = re.compile(r"(?:https?://)?([\w.-]+)(?::(\d{1,5}))?(/.*)?")
-_GUARDS = re.compile(r"basic_?auth|forward_auth|auth_basic|auth_request|allow|remote_ip|client_ip|rewrite|uri")
+_VARIABLE = re.compile(r"\{\$(\w+)(?::([^}]*))?\}|\$\{(\w+)\}")
+_REWRITES = ("rewrite", "uri")
+# One of these anywhere counts for all routes: without it, they could expose what it protects.
+_GUARD = re.compile(
+    r"(?m)(?:^|[{;])[ \t]*(basic_?auth|forward_auth|auth_basic|auth_request|deny|abort|ssl_verify_client|client_auth|"
+    r"(?:respond|return|error)(?=[^\n;]{0,200}\b40[134]\b))\b|--entry[pP]oints\.[\w-]+\.http\.(middlewares)"
+)
 _LINE = re.compile(r"((?:\{[^\s{}]+\}|[^{};\n])*)([{};\n]|$)")
 
 
 @dataclass
 class Config:
-    """`rules` has the host name of each upstream. `is_plain` if the settings say that it serves plain HTTP."""
+    """`rules` has the host name of each upstream. `is_plain` if the settings say that it serves plain HTTP.
+
+    `guard` is a setting that refuses some requests.
+    """
 
     rules: list[tuple[str, Rule]] = field(default_factory=list)
     serves_files: bool = False
     has_tls: bool = False
     is_plain: bool = False
+    guard: str = ""
 
     @property
     def is_empty(self) -> bool:
@@ -48,11 +58,10 @@ def read(service: Service, texts: Sequence[str]) -> Config:
     """Return what the command and the files of a proxy say."""
     config = Config()
     for given in texts:
-        text = re.sub(
-            r"\{\$(\w+)(?::([^}]*))?\}|\$\{(\w+)\}",
-            lambda found: service.environment.get(found[1] or found[3], found[2] or ""),
-            given,
-        )
+        text = _VARIABLE.sub(lambda found: service.environment.get(found[1] or found[3], found[2] or ""), given)
+        text = re.sub(r"(?m)(^|\s)#.*", "", text)
+        if guard := _GUARD.search(text):
+            config.guard = guard[1] or guard[2]
         if command := re.search(r"reverse-proxy .*--to[ =]([\w.-]+):(\d{1,5})", text):
             config.rules.append((command[1], Rule(port=int(command[2]))))
         elif re.search(r"(?m)^\s*routers:", text):
@@ -60,7 +69,7 @@ def read(service: Service, texts: Sequence[str]) -> Config:
                 content = yaml.load(text, yaml.CBaseLoader)  # noqa: S506  (this loader builds only texts)
                 config.rules += _of_traefik(Fields({"file": content}, "").below("file").below("http"))
         else:
-            top = _blocks(re.sub(r"(?m)(^|\s)#.*", "", text))
+            top = _blocks(text)
             config.has_tls |= bool(re.search(r"(?m)^\s*ssl_certificate\s|^\s*bind .* ssl\b", text))
             config.is_plain |= any(re.match(r":80$|http://", word) for one in top.inner for word in one.words)
             _visit(top, Rule(), _upstreams(top), config)
@@ -88,7 +97,7 @@ def _upstreams(block: _Block) -> dict[str, str]:
 
 
 def _visit(block: _Block, outer: Rule, upstreams: dict[str, str], config: Config) -> None:
-    obstacle = outer.obstacle or next((one.words[0] for one in block.inner if _GUARDS.fullmatch(one.words[0])), "")
+    obstacle = outer.obstacle or next((one.words[0] for one in block.inner if one.words[0] in _REWRITES), "")
     host = next((one.words[1] for one in block.inner if one.words[0] == "server_name" and one.words[1:]), outer.host)
     for one in block.inner:
         name, *rest = one.words

@@ -33,19 +33,14 @@ _EXTENSION = re.compile(r"(?i)create\s+extension\s+(?:if\s+not\s+exists\s+)?\\?\
 _CREATES = re.compile(
     r"(?i)\bdb:(create|setup)\b|createdb|\becto\.(create|setup)|database:create|db_create\b|create database"
 )
+_SERVER = re.compile(r"(?m)(^|-c |exec |&& |; |\.sh )\s*(\S*/bin/)?(postgres|\w+-server)(\s|$)")
 _AMQP = re.compile(r"(py)?amqp://\S+")
 
 
 def replace(project: Project) -> None:
     """Add the stores that become needs. A store never changes sides by itself, since its data would stay behind."""
     found = [(one, kind) for one in project.active.values() if (kind := _kind(one))]
-    found.sort(
-        key=lambda pair: (
-            not project.had_need(pair[1], pair[0].name),
-            not pair[0].extension.text("replace"),
-            "cache" in pair[0].key,
-        )
-    )
+    found.sort(key=lambda pair: _priority(*pair, project), reverse=True)
     for service, kind in found:
         is_chosen = service.extension.text("replace") == kind or project.had_need(kind, service.name)
         if service.previous and not is_chosen:
@@ -54,6 +49,11 @@ def replace(project: Project) -> None:
         taken = [one for one in project.stores if one.kind == kind and _share_clients(one.service, service, project)]
         reasons = [f"{one.service.key} is the project's {TITLES[kind]} already" for one in taken]
         reasons += [] if is_chosen else _differences(service, kind, scripts, project)
+        reasons += [
+            f"{name} has a secret"
+            for name, text in scripts.items()
+            if files.looks_secret(text.decode(errors="replace"))
+        ]
         if reasons and is_chosen:
             service.problems.append(f"It cannot be replaced: {reasons[0]}. Set `x-freehold: {{replace: false}}`.")
         elif reasons:
@@ -65,6 +65,11 @@ def replace(project: Project) -> None:
             service.environment.setdefault("RABBITMQ_NODENAME", "rabbit@localhost")
 
 
+def _priority(service: Service, kind: str, project: Project) -> tuple[bool, ...]:
+    """Return what speaks for replacing this one of several stores. A cache needs no failover."""
+    return project.had_need(kind, service.name), bool(service.extension.text("replace")), "cache" not in service.key
+
+
 def _kind(service: Service) -> str:
     chosen = service.extension.text("replace", "|".join([*IMAGES, "false"]), "postgres, valkey, rabbitmq or false")
     if chosen or "build" in service.fields.values:
@@ -72,9 +77,7 @@ def _kind(service: Service) -> str:
     kind = next((kind for kind, names in IMAGES.items() if re.fullmatch(names, service.program)), "")
     # The same images also run clients, such as a backup with pg_dump.
     words = service.words("entrypoint") + service.words("command")
-    is_server = (
-        not words or words[0].startswith("-") or re.search(r"(^|[ /])(postgres|\w+-server)( |$)", " ".join(words))
-    )
+    is_server = not words or words[0].startswith("-") or _SERVER.search(" ".join(words))
     return kind if is_server else ""
 
 
@@ -121,8 +124,8 @@ def _of_postgres(service: Service, scripts: dict[str, bytes], clients: list[Serv
             yield f"{name} is no plain text"
         elif _SUPERUSER.search(text) or not set(_EXTENSION.findall(text.lower())) <= set(FREE["extension"].split()):
             yield f"{name} needs a superuser"
-        elif set(named) - {"POSTGRES_USER", "POSTGRES_DB"} or files.looks_secret(text):
-            yield f"{name} needs the container's variables or has a secret"
+        elif set(named) - {"POSTGRES_USER", "POSTGRES_DB"}:
+            yield f"{name} needs the container's variables"
     for one in clients:
         # A variable without a value still shows what the program can do.
         variables = {
@@ -137,7 +140,7 @@ def _of_postgres(service: Service, scripts: dict[str, bytes], clients: list[Serv
         for name, value in one.environment.items():
             if service.is_named_in(name, value):
                 start = re.escape(re.sub("(?i)HOST(NAME)?$|SERVER$", "", name))
-                databases |= set(re.findall(r"://(?:\S*@)?[\w.-]+(?::\d+)?/([\w-]+)", value))
+                databases |= set(re.findall(r"://(?:\S{0,500}@)?[\w.-]+(?::\d+)?/([\w-]+)", value))
                 names = (key for key in one.environment if re.fullmatch(f"(?i){start}(NAME|DB|DATABASE)", key))
                 databases |= {one.environment[key] for key in names} - {""}
     if len(databases) > 1:

@@ -5,26 +5,16 @@ from __future__ import annotations
 import re
 from pathlib import Path, PurePosixPath
 
-from freehold.compose import build_context, files, mounts, program_keys
+from freehold.compose import binds, files, mounts, program_keys
 from freehold.compose.fields import Fields
 from freehold.compose.mounts import Mount
 from freehold.compose.project import Project
-from freehold.compose.service import ONLY_LOCAL, Service
+from freehold.compose.service import Service
 from freehold.compose.texts import short_name, slug
 from freehold.model.volumes import GROUP, TEMPORARY
 
 # Each container has its own, or needs none.
 _GIVEN = (TEMPORARY, "/dev/shm", "/etc/localtime", "/etc/timezone", "/dev/urandom", "/dev/random")  # noqa: S108
-_OF_HOST = re.compile(r"/|/(proc|sys|dev|run|etc|lib|boot|var/(run|log|lib/docker))(/.*)?")
-_SETTINGS = re.compile(r"^/etc/(?!letsencrypt)|/etc(/|$)|initdb|\.d$")
-_DATA = re.compile(
-    r"(?i)^/var/(lib|opt|log)/|(data(base)?|(?<![a-z])db|storage|uploads?|media|files|logs?|cache|backups?|library|"
-    r"state|content|system|exports?|consume|attachments|letsencrypt|config|home|repositories)s?(/|$|[_-])"
-)
-_FILE_NAME = re.compile(
-    r"(?i)(\.(conf|cnf|cfg|ini|json|ya?ml|toml|xml|env|sh|sql|py|js|php|pem|crt|key|txt|template|db|sqlite3?|properties)|(Caddy|Docker)file)$"
-)
-_DATABASE_FILE = re.compile(r"(?i)\.(db|sqlite3?)$")
 # Images declare such folders as volumes for speed.
 _DISPOSABLE = re.compile(r"/(tmp|temp|run|cache|logs?)(/|$)")
 
@@ -33,7 +23,7 @@ def fill(project: Project) -> None:
     """Give each application its `volumes`, `writable` and `files`. Those that share a volume get the same host."""
     found = [(one, mount) for one in project.applications for mount in mounts.of(one)]
     # A folder that one service writes is data for those that read it too.
-    data = {mount.source for one, mount in found if mount.kind == "bind" and _is_data(one, mount)}
+    data = {mount.source for one, mount in found if mount.kind == "bind" and binds.is_data(one, mount)}
     sources: dict[str, set[str]] = {}
     for one in project.applications:
         volumes = _fill(one, project, data)
@@ -59,7 +49,7 @@ def _fill(service: Service, project: Project, data: set[str]) -> list[tuple[str,
     """Add the keys to an entry, and return its volumes."""
     writable = [folder.rstrip("/") for folder in service.extension.texts("writable")]
     own = [one for one in mounts.of(service) if one.target not in (*_GIVEN, *writable)]
-    code = [one.target for one in own if one.kind == "bind" and _is_code(service, one)]
+    code = [one.target for one in own if one.kind == "bind" and binds.is_code(service, one)]
     volumes, delivered = [], files.of_configs(service)
     for mount in own:
         if mount.kind == "tmpfs" or _options(service, mount).text("type") == "tmpfs":
@@ -78,12 +68,12 @@ def _fill(service: Service, project: Project, data: set[str]) -> list[tuple[str,
             # Below mounted code, it only uncovers the image's files, such as node_modules.
             if not any(map(PurePosixPath(mount.target).is_relative_to, code)):
                 volumes += _unnamed(service, mount.target)
-        elif mount.kind != "bind" or _is_of_host(service, mount):
-            _refuse(service, mount)
+        elif mount.kind != "bind" or binds.is_of_host(service, mount):
+            binds.refuse(service, mount)
         elif mount.source in data:
             volumes.append((_of_folder(service, mount), mount))
         else:
-            delivered += _settings(service, mount, writable)
+            delivered += binds.copies(service, mount, writable)
     taken = {*_GIVEN, *writable, *(one.target for one in own)}
     volumes += [pair for folder in _of_image(service) if folder not in taken for pair in _unnamed(service, folder)]
     keys = {
@@ -105,11 +95,8 @@ def _options(service: Service, mount: Mount) -> Fields:
 
 def _named(service: Service, mount: Mount, project: Project) -> str:
     declared = _declaration(service, mount)
-    is_local = declared.text("driver") in ("", "local") and _options(service, mount).text("type") in (
-        "",
-        "none",
-        "bind",
-    )
+    is_folder = _options(service, mount).text("type") in ("", "none", "bind")
+    is_local = is_folder and declared.text("driver") in ("", "local")
     if mount.is_part or not is_local:
         service.problems.append(
             f"volumes: the platform creates {mount.source} as a folder of its own. Remove `driver`, `driver_opts` and "
@@ -126,6 +113,9 @@ def _named(service: Service, mount: Mount, project: Project) -> str:
 
 def _unnamed(service: Service, folder: str) -> list[tuple[str, Mount]]:
     """Return the volume for a folder that Docker would give each container, unless its files may be lost."""
+    kept = [(name := _name_of(service, folder), Mount("volume", "", folder))]
+    if f"{name}:{folder}" in service.previous.get("volumes", []):
+        return kept
     if service.is_job or _DISPOSABLE.search(folder) or folder.endswith("/node_modules"):
         return []
     if program_keys.count(service) > 1 or service.extension.values.keys() & {"replicas", "scaling"}:
@@ -133,7 +123,7 @@ def _unnamed(service: Service, folder: str) -> list[tuple[str, Mount]]:
             f"Each replica has its own {folder}, and loses it when it stops. A named volume would stay."
         )
         return []
-    return [(_name_of(service, folder), Mount("volume", "", folder))]
+    return kept
 
 
 def _name_of(service: Service, folder: str) -> str:
@@ -149,13 +139,10 @@ def _of_image(service: Service) -> list[str]:
 
 def _of_folder(service: Service, mount: Mount) -> str:
     source = service.path(mount.source)
-    relative = (
-        Path(mount.source).relative_to(folder)
-        if Path(mount.source).is_relative_to(folder := service.document.parser.folder)
-        else None
-    )
-    # A path outside the project differs between operators.
-    name = short_name(service.project, *(relative.parts or ["folder"] if relative else Path(mount.source).parts[-2:]))
+    path, folder = Path(mount.source), service.document.parser.folder
+    # The start of a path outside the project differs between operators.
+    parts = path.relative_to(folder).parts if path.is_relative_to(folder) else path.parts[-2:]
+    name = short_name(service.project, *parts or ["folder"])
     is_new = not any(item.startswith(f"{name}:") for item in service.previous.get("volumes", []))
     if is_new and service.document.boundary.is_open(source) and files.below(source):
         service.questions.append(
@@ -163,78 +150,6 @@ def _of_folder(service: Service, mount: Mount) -> str:
             "settings, mount it with `:ro`. If they are data, copy them in after the deploy (docs/how-to/volumes.md)."
         )
     return name
-
-
-def _is_code(service: Service, mount: Mount) -> bool:
-    """Return whether a mount only repeats what the build has copied into the image."""
-    context, recipe, source = service.source.context, service.source.recipe, service.path(mount.source)
-    if not context or not recipe or not source.is_relative_to(context) or not source.is_dir():
-        return False
-    if not all(map(service.document.boundary.is_open, (source, recipe))):
-        return False
-    is_copied = build_context.is_copied(source.relative_to(context), recipe, service.source.options)
-    return is_copied and (source == context or (files.is_too_large(source) and not _is_data(service, mount)))
-
-
-def _is_of_host(service: Service, mount: Mount) -> bool:
-    is_inside = service.path(mount.source).is_relative_to(service.document.boundary.root)
-    return mount.source.endswith(".sock") or (not is_inside and bool(_OF_HOST.fullmatch(mount.source)))
-
-
-def _is_like_a_file(mount: Mount) -> bool:
-    return bool(_FILE_NAME.search(mount.source) or _FILE_NAME.search(mount.target))
-
-
-def _is_data(service: Service, mount: Mount) -> bool:
-    """Return whether a mounted folder is one in which the program keeps its files."""
-    source, shown = service.path(mount.source), mounts.shown(service, mount)
-    if mount.is_read_only or source == service.source.context or _is_of_host(service, mount):
-        return False
-    if any(item.split(":")[1] == mount.target for item in service.previous.get("volumes", [])):
-        return True
-    is_open = service.document.boundary.is_open(source)
-    if not is_open or not source.is_dir():
-        return not (is_open and source.exists()) and not _is_like_a_file(mount)
-    if not files.below(source):
-        return True
-    return not _SETTINGS.search(mount.target) and bool(_DATA.search(mount.target) or _DATA.search(Path(shown).name))
-
-
-def _settings(service: Service, mount: Mount, writable: list[str]) -> list[files.File]:
-    source, shown = service.path(mount.source), mounts.shown(service, mount)
-    is_open = service.document.boundary.is_open(source)
-    if _DATABASE_FILE.search(mount.target) and not mount.is_read_only:
-        service.problems.append(f"volumes: what it writes to {shown} would be lost. Mount the file's folder instead.")
-    elif (
-        is_open and (source.is_dir() or not _is_like_a_file(mount)) and not source.is_file() and not files.below(source)
-    ):
-        service.notes.append(f"volumes: {shown} has no files, so {mount.target} gets none.")
-        writable.append(mount.target)
-    else:
-        if is_open and not mount.is_read_only and not _SETTINGS.search(mount.target) and not service.previous:
-            text = f"What it writes to {mount.target} is lost when it stops, because it gets a copy of {shown}."
-            if source.is_dir():
-                service.questions.append(f"{text} Is that right for {service.key}? Otherwise mount a named volume.")
-            else:
-                service.notes.append(f"volumes: {text}")
-        return files.of_mount(service, mount)
-    return []
-
-
-def _refuse(service: Service, mount: Mount) -> None:
-    if mount.source.endswith(("docker.sock", "podman.sock")):
-        if not service.previous:
-            service.questions.append(
-                f"Run {service.key} without the Docker socket? It cannot see or start containers. To leave it out, "
-                "set `x-freehold: {skip: true}`."
-            )
-    elif re.match("/etc/(ssl|pki|ca-certificates|passwd|group|machine-id)", mount.source):
-        service.notes.append(f"volumes: {mount.target} is that of the image, not that of the host.")
-    else:
-        service.problems.append(
-            f"volumes: replicas have no access to {mount.source or mount.kind} of the host. If the program works "
-            f"without it, {ONLY_LOCAL}."
-        )
 
 
 def _place(project: Project) -> None:

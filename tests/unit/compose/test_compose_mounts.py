@@ -58,6 +58,8 @@ def test_the_volumes_of_an_image_are_kept(shop: Shop) -> None:
     assert entries(plan)["web"]["volumes"] == ["shop-aa:/a", "shop-web-var-www-html:/var/www/html"]
     shop.declared = {}
     assert shop.entries(services) == entries(plan)
+    more = shop.entries("web: {image: app, scale: 2, volumes: ['aa:/a']}")["web"]
+    assert more["volumes"] == entries(plan)["web"]["volumes"]
 
 
 def test_services_that_share_a_volume_get_the_same_host(shop: Shop) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from dataclasses import replace
 
 import pytest
@@ -197,3 +198,14 @@ def test_a_released_project_keeps_its_entries_until_its_file_switches(shop: Shop
         with record.changed(file := shop.folder / "record.yml", "shop", [], {}, plan.owner):
             assert record.owners(file) == {"shop": plan.owner}
             assert ("defaults" in file.read_text("utf-8")) == (plan is new)
+
+
+@pytest.mark.parametrize("piece", ["1", "a://", "host=a ", "a.", " "])
+def test_long_texts_take_no_long_time(shop: Shop, piece: str) -> None:
+    shop.write({"conf": (text := piece * (200_000 // len(piece)))})
+    start = time.process_time()
+    shop.plan(
+        f"web: {{image: a, command: ['{text}'], environment: {{A_HOST: '{text}'}}}}, db: {{image: postgres}},"
+        "proxy: {image: nginx, ports: [80, 443], volumes: ['./conf:/etc/a.conf']}"
+    )
+    assert time.process_time() - start < 10

@@ -56,6 +56,7 @@ def test_a_replaced_store_needs_no_other_variables(
         (INIT, "", "psql -c 'create user reader'", "needs a superuser"),
         (INIT, "", "psql -c 'CREATE EXTENSION plpython3u'", "needs a superuser"),
         (f"{INIT}, environment: [LABEL=a]", "", 'psql -c "SELECT $LABEL"', "container's variables"),
+        (INIT, "", "curl example.com/?token=a", "has a secret"),
         ("image: rabbitmq", "environment: [MQ_HOST=db]", "", "from a URL"),
         ("image: rabbitmq", "environment: ['A=amqp://db'], command: celery worker", "", "quorum queues"),
     ],
@@ -90,7 +91,9 @@ def test_the_url_of_rabbitmq_gets_the_login(shop: Shop) -> None:
 
 
 def test_a_client_with_the_image_of_a_store_is_not_replaced(shop: Shop) -> None:
-    found = shop.entries("db: {image: postgres}, dump: {image: postgres, command: pg_dump -h db, depends_on: [db]}")
+    found = shop.entries(
+        "db: {image: postgres}, dump: {image: postgres, command: pg_dump -h db -U postgres, depends_on: [db]}"
+    )
     assert found["dump"]["aliases"] == {"postgres": ["db"]}
 
 

@@ -70,9 +70,9 @@ def test_without_a_domain_only_an_open_port_becomes_public(shop: Shop) -> None:
 def test_the_sample_shop_is_no_dead_end(shop: Shop) -> None:
     shop.inventory = replace(HOSTS, services=[{"name": "orders-api", "routes": [{"path": "/"}]}], site="example.com")
     stops = said(shop.plan(WEB), "STOP")
-    assert ("--domain" in stops, "sample_shop_enabled: false" in stops) == (True, True)
+    assert ("--domain" in stops, "#without-the-sample-shop" in stops) == (True, True)
     assert shop.plan(WEB, domain=DOMAIN).is_possible
-    assert "sample_shop_enabled: false" in said(shop.plan(WEB, domain="example.com"), "STOP")
+    assert "#without-the-sample-shop" in said(shop.plan(WEB, domain="example.com"), "STOP")
 
 
 @pytest.mark.parametrize("is_on", [True, False])
@@ -185,6 +185,8 @@ def test_a_proxy_with_plain_http_runs(shop: Shop, services: str, conf: str) -> N
         (CADDY, "a.org {\nhandle_path /a/* {\nreverse_proxy web:81\n}\n}", "`handle_path`"),
         (CADDY, "a.org {\nfile_server\nreverse_proxy /a web:81\n}", "also serves files"),
         (NGINX, "server {\nssl_certificate a;\nlocation /a/ { proxy_pass http://web/; } }", "`proxy_pass`"),
+        (NGINX, "ssl_certificate a;\nlocation / { proxy_pass http://web; } location /admin { deny all; }", "`deny`"),
+        (CADDY, "a.org {\nrespond /metrics 403\nreverse_proxy web:81\n}", "`respond`"),
         (FILE, "[http.routers]", "no routing that Freehold can read"),
     ],
 )
