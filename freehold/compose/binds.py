@@ -72,9 +72,9 @@ def copies(service: Service, mount: Mount, writable: list[str]) -> list[files.Fi
     else:
         is_new = mount.target not in (one.get("folder", one["path"]) for one in service.previous.get("files", []))
         if is_open and is_new and not mount.is_read_only and not _SETTINGS.search(mount.target):
-            text = f"What it writes to {mount.target} is lost when it stops, because it gets a copy of {shown}."
+            text = f"What it writes to {mount.target} is lost when it stops, because `{shown}` is only copied."
             if source.is_dir():
-                service.questions.append(f"{text} Is that right for {service.key}? Otherwise mount a named volume.")
+                service.questions.append(f"{text} Is that right? Otherwise mount a named volume.")
             else:
                 service.notes.append(f"volumes: {text}")
         return files.of_mount(service, mount)

@@ -40,7 +40,7 @@ _AMQP = re.compile(r"(py)?amqp://\S+")
 def replace(project: Project) -> None:
     """Add the stores that become needs. A store never changes sides by itself, since its data would stay behind."""
     found = [(one, kind) for one in project.active.values() if (kind := _kind(one))]
-    found.sort(key=lambda pair: _priority(*pair, project), reverse=True)
+    found.sort(key=lambda pair: _priority(pair[0], pair[1], project), reverse=True)
     for service, kind in found:
         is_chosen = service.extension.text("replace") == kind or project.had_need(kind, service.name)
         if service.previous and not is_chosen:

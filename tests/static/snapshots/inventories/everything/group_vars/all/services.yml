@@ -160,6 +160,7 @@ own_services:
     extra_hosts: {erp: 192.0.2.7}
     files:
       - {path: /etc/wiki/conf.d/site.conf, content: "title = Wiki\n", folder: /etc/wiki/conf.d}
+      - {path: /run/variables/MOTD, content: "two\nlines", variable: MOTD}
       - {path: /run/secrets/licence, base64: AAEC, mode: "0400"}
     waf: {mode: report}
     needs:
