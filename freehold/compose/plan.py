@@ -31,7 +31,7 @@ class Plan:
     """What a deploy would do. `previous` has the entries of the project's last deploy.
 
     `grants` has the lines that the inventory lacks, and `owner` what the project owns after the deploy. The user must
-    agree to each of the `questions`.
+    agree to each of the `questions`. `secret_names` has what the vault then has for each service.
     """
 
     project: str
@@ -45,7 +45,7 @@ class Plan:
     owner: Owner = field(default_factory=Owner)
     files: list[str] = field(default_factory=list)
     questions: list[str] = field(default_factory=list)
-    has_dropped_secrets: bool = False
+    secret_names: dict[str, list[str]] = field(default_factory=dict)
 
     @property
     def is_possible(self) -> bool:
@@ -198,7 +198,8 @@ def _check_reach(plan: Plan, document: Document, inventory: Inventory) -> None:
         one.problems += reach.problems(one)
         by_file = inventory.secrets_from_files.get(one.name, ())
         one.other_secrets = [name for name in inventory.secrets.get(one.name, ()) if name not in by_file]
-        plan.has_dropped_secrets |= one in plan.applications and not one.secrets.keys() >= set(by_file)
+    plan.secret_names = {name: [*found] for name, found in inventory.secrets.items()}
+    plan.secret_names |= {one.name: [*one.other_secrets, *one.secrets] for one in plan.applications}
     plan.grants, plan.owner = reach.missing, reach.owner()
     if plan.previous and plan.project not in inventory.owners:
         plan.notes.append(

@@ -15,8 +15,10 @@ DIGEST = f"sha256:{'0' * 64}"
 
 
 def variables(plan: Plan) -> dict[str, object]:
-    """Return what the check must override. A secret that became a setting is still in the vault, as a duplicate."""
-    return {secret_versions.VARIABLE: {}} if plan.has_dropped_secrets else {}
+    """Return the secrets of services as the deploy will store them. The check needs only their names."""
+    versions = [secret_versions.Secret(1, secret_versions.GIVEN, "", "", "hidden").stored()]
+    stored = {service: dict.fromkeys(names, versions) for service, names in plan.secret_names.items()}
+    return {secret_versions.VARIABLE: stored}
 
 
 def problems(inventory: str, plan: Plan) -> list[str]:

@@ -19,6 +19,7 @@ services:
   migrate: {image: app, command: migrate}
   search: {image: meilisearch, environment: {A_URL: "http://web"}}
   cache: {image: redis}
+secrets: {key: {file: more.yaml}}
 """
 
 
@@ -29,6 +30,7 @@ services:
         ("mem_limit: 500g", "the replicas on app1 may take"),
         ("x-freehold: {schedules: [{name: a, cron: never, command: [a]}]}", "`cron`"),
         ("volumes: ['./compose.yaml:/etc/a.yaml'], user: '1:1', init: true, shm_size: 1g", ""),
+        ("secrets: [key], environment: {DB_PASSWORD: a, REDIS_URL: 'redis://:a@cache'}", ""),
     ],
 )
 def test_the_plan_has_the_refusals_of_the_inventory(tmp_path: Path, more: str, stop: str) -> None:
