@@ -53,7 +53,8 @@ def project(start: Path | None = None) -> Path:
     raise NoProjectError(
         f"{Path.cwd()} is not in a Freehold project, a folder with inventories/. Create one with `freehold init shop`, "
         f"then run this command in the folder shop. If you have one, set {VARIABLE} to its folder."
-        + f" Or deploy from there, with `--compose {Path.cwd()}`." * has_application
+        + f" Or deploy from there, with `--compose {Path.cwd()}`."
+        * has_application
     )
 
 
