@@ -2,13 +2,8 @@
 
 from __future__ import annotations
 
-import re
-
 from freehold.compose.project import Project
 from freehold.compose.service import Service
-
-# nginx asks it only for a name in a variable, or with `resolve`.
-_ASKS_DOCKER = re.compile(r"(?s)\A(?=.*\b127\.0\.0\.11\b).*(_pass\s[^;\n]*\$|\sresolve\b|\bnameserver\s)")
 
 
 def of(service: Service, project: Project) -> dict[str, str]:
@@ -33,9 +28,3 @@ def _check_missing(service: Service, project: Project) -> None:
     for other in (one for one in project.services if one.outcome and one not in stores):
         if names := [name for name, value in service.environment.items() if other.is_named_in(name, value)]:
             service.notes.append(f"{', '.join(names)}: it has the address of {other.key}, which is {other.outcome}.")
-    texts = [*service.environment.values(), *(one.get("content", "") for one in service.entry.get("files", []))]
-    if any(_ASKS_DOCKER.search(re.sub(r"(?m)^\s*#.*", "", text)) for text in texts):
-        service.problems.append(
-            "It asks Docker's name server 127.0.0.11, but here the names of services are in /etc/hosts. Remove the "
-            "`resolver`, and write each name without a variable."
-        )

@@ -14,6 +14,7 @@ from ansible_collections.freehold.platform.plugins.filter.service_confinement im
 )
 from ansible_collections.freehold.platform.plugins.filter.service_volumes import volume_options
 from ansible_collections.freehold.platform.plugins.filter.services import call_address
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.host import name_server
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.limits import unit_limits
 
 from freehold.model.needs import KINDS
@@ -36,7 +37,7 @@ def container_options(service: Mapping[str, Any]) -> list[str]:
         *volume_options(service),
         *(f"--add-host={name}:{service['gateway']}" for names in service["aliases"].values() for name in names),
         *["--sysctl=net.ipv4.ip_unprivileged_port_start=0"] * has_low_ports,
-        *(standard_options(own) if own.is_standard else []),
+        *([*standard_options(own), *_name_server(service)] if own.is_standard else []),
         *(f"--{option}={value}" for option, value in chosen.items() if value),
         *["--init"] * own.init,
         *(f"--add-host={name}:{address}" for name, address in own.extra_hosts.items()),
@@ -44,6 +45,15 @@ def container_options(service: Mapping[str, Any]) -> list[str]:
         *[f"--annotation=freehold.working_dir={own.working_dir}"] * bool(own.working_dir),
         *[f"--annotation=freehold.files={FILES.format(service['name'])}"] * bool(own.files),
     ]
+
+
+def _name_server(service: Mapping[str, Any]) -> list[str]:
+    """Return the options for the hook freehold_agent/host/name_server.py."""
+    names = {name: service["gateway"] for names in service["aliases"].values() for name in names} | called_hosts(
+        service
+    )
+    records = [f"--annotation={name_server.NAME}{name}={address}" for name, address in names.items()]
+    return [f"--dns={name_server.ADDRESS}", "--dns-option=ndots:0", *records] if names else []
 
 
 def job_options(container: Mapping[str, Any]) -> list[str]:

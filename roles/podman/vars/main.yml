@@ -1,7 +1,7 @@
 ---
 # The runners of tasks need the Python packages. Here they become a part of the golden image.
 # tzdata-legacy has old names of time zones, such as US/Eastern, for the timers of schedules.
-__podman_packages: [podman, crun, netavark, uidmap, catatonit, nftables, e2fsprogs, tzdata-legacy,
+__podman_packages: [podman, crun, netavark, uidmap, catatonit, nftables, e2fsprogs, dnsmasq-base, tzdata-legacy,
                     python3-pika, python3-prometheus-client, python3-waitress]
 
 __podman_registry: "registry.{{ topology_domain }}:{{ topology_ports.registry }}"
@@ -21,6 +21,8 @@ __podman_configuration:
   - {copy: own-image-volumes.json, dest: /etc/containers/oci/hooks.d/own-image-volumes.json}
   - {agent: host.container_disk, dest: /usr/local/lib/freehold/container-disk, mode: "0755"}
   - {copy: container-disk.json, dest: /etc/containers/oci/hooks.d/container-disk.json}
+  - {agent: host.name_server, dest: /usr/local/lib/freehold/name-server, mode: "0755"}
+  - {copy: name-server.json, dest: /etc/containers/oci/hooks.d/name-server.json}
   - {src: containers.conf.j2, dest: /etc/containers/containers.conf.d/50-freehold.conf}
   - {src: policy.json.j2, dest: /etc/containers/policy.json}
   - {src: prune.service.j2, dest: /etc/systemd/system/freehold-prune-images.service}

@@ -46,10 +46,14 @@
   confinement: standard
   command: [nginx, -g, daemon off;]
   stop_signal: SIGQUIT
+  calls: {web_site: apache, site.example.com: apache}
   files:
     - path: /etc/nginx/sites-enabled/own
       folder: /etc/nginx/sites-enabled
       content: "server { listen 80; access_log /dev/stdout; return 200 delivered; }"
+    - path: /etc/nginx/sites-enabled/asking
+      folder: /etc/nginx/sites-enabled
+      content: "server { listen 81; resolver 127.0.0.11; location / { proxy_pass http://$arg_name:80; } }"
 - {name: apache, confinement: standard, command: [apache2ctl, -DFOREGROUND], drain_seconds: 0}
 - name: mariadb
   confinement: standard

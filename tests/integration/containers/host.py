@@ -20,7 +20,7 @@ from freehold.lab.podman import podman
 from tests.static.inventory.conftest import Inventory, run_playbook
 
 REGISTRY = "registry.freehold.internal:5443"
-_HOST = ("catatonit", "crun", "curl", "e2fsprogs", "netavark", "podman", "uidmap")
+_HOST = ("catatonit", "crun", "curl", "dnsmasq-base", "e2fsprogs", "netavark", "podman", "uidmap")
 _PROGRAMS = ("apache2", "gosu", "mariadb-server", "nginx", "python3-celery")
 
 

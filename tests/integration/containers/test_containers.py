@@ -130,6 +130,30 @@ def test_it_has_its_files_and_names(host: Host) -> None:
     assert host.inside("plain", "grep -z ^MOTD= /proc/1/environ | tr -d '\\0'") == "MOTD=two\nlines"
 
 
+@pytest.mark.parametrize("name", ["web_site", "site.example.com", "outside.example.com"])
+def test_a_program_that_asks_a_name_server_finds_services_and_other_names(host: Host, name: str) -> None:
+    outside = "--host-record=outside.example.com,192.0.2.1 --local=/example.com/ --no-resolv"
+    host.ask(f"""ip address replace 192.0.2.1 dev lo; echo nameserver 192.0.2.1 >/etc/resolv.conf
+        systemd-run --unit=svc-outside@1 dnsmasq -k --bind-interfaces --listen-address=192.0.2.1 {outside}""")
+    start(host, "nginx")
+    found = "192.0.2.1" if "outside" in name else host.inside("nginx", f"getent hosts {name}").split()[0]
+    assert host.inside("nginx", "grep ^nameserver /etc/resolv.conf") == "nameserver 127.0.0.11"
+    # Nothing listens at these addresses, and nginx logs where it has tried.
+    host.ask(f"ip address replace {found} dev lo")
+    host.ask(soon(f"curl -s {address(host, 'nginx')}:81/?name={name}"))
+    assert f'upstream: "http://{found}:80/' in host.inside("nginx", "cat /var/log/nginx/error.log")
+
+
+def test_its_name_server_is_out_of_its_reach_and_ends_with_it(host: Host) -> None:
+    start(host, "nginx")
+    server = host.inside("nginx", "dirname $(grep -lx dnsmasq /proc/[0-9]*/comm)")
+    for refused in (f"ls {server}/root/", f"kill {Path(server).name}"):
+        with pytest.raises(LabError, match=r"not permitted|denied"):
+            host.inside("nginx", refused)
+    host.ask("systemctl stop svc-nginx@1")
+    assert host.ask("cat /proc/[0-9]*/comm | grep -cx 'dnsmasq\\|nsenter' || true") == "0"
+
+
 @pytest.mark.parametrize(
     "drop", ["gosu www-data", "setpriv --reuid=33 --regid=33 --clear-groups", "runuser -u www-data --"]
 )

@@ -150,11 +150,10 @@ def test_a_mounted_folder_cannot_bring_the_inventory(shop: Shop) -> None:
         ("./large:/a:ro", "too large"),
         ("./a.sqlite:/a.sqlite", "Mount the file's folder"),
         ("./a.p12:/a.p12:ro", "takes only texts"),
-        ("./site.conf:/etc/site.conf", "Docker's name server"),
     ],
 )
 def test_a_mount_that_cannot_work_stops_the_deploy(shop: Shop, item: str, reason: str) -> None:
-    shop.write({"a.sqlite": "", "a.p12": b"\xff", "large": "", "site.conf": "resolver 127.0.0.11; proxy_pass $api;"})
+    shop.write({"a.sqlite": "", "a.p12": b"\xff", "large": ""})
     shop.write({f"many/{number}": "" for number in range((MAX_FILES + 1) * ("many" in item))})
     os.truncate(shop.folder / "large", 2**30)
     os.mkfifo(shop.folder / "pipe")

@@ -12,8 +12,8 @@ from pathlib import Path
 from .host import replica_cgroups
 
 LISTEN = "0A"
-# In /proc/PID/net/tcp and tcp6, with the bytes of each word reversed.
-LOOPBACK = ("0100007F", "00000000000000000000000001000000")
+# The ends of 127.0.0.0/8 and ::1 in /proc/PID/net/tcp and tcp6, which reverse the bytes of each word.
+LOOPBACK = ("7F", "00000000000000000000000001000000")
 
 
 def listens(process: int) -> bool:
