@@ -28,7 +28,7 @@ class Login(OwnNeed, frozen=True):
 
     callbacks: Annotated[tuple[str, ...], _CALLBACKS] | None = None
     """Paths, or addresses with `https://`, to which a browser may return. A path applies to each `host` of the routes
-    that is no wildcard. The default is `login/callback` below the first route."""
+    that is not a wildcard. The default is `login/callback` below the first route."""
 
     def _addresses(self, service: Consumer, url: str) -> list[str]:
         """Return where a browser may return to after a login."""

@@ -60,7 +60,7 @@ __service_waves: >-
 __service_led: "{{ __service_here | freehold.platform.led_by(inventory_hostname, groups, ansible_play_hosts) }}"
 __service_prepared: >-
   {{ (__service_all | selectattr('pre_deploy') + __service_all | selectattr('is_job', 'defined'))
-     | map(attribute='name') | intersect(__service_deployed) }}
+     | map(attribute='name') | intersect(__service_deployed) | sort }}
 __service_undeclared: "{{ __service_all | selectattr('name', 'in', __service_recorded.undeclared) }}"
 # With --limit, only the registries within it, if it has any.
 __service_registries: >-
