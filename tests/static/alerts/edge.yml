@@ -120,6 +120,21 @@ tests:
         values: '0x100'
     alert_rule_test:
       - {eval_time: 20m, alertname: HaproxyServerDown, exp_alerts: []}
+  - name: "HaproxyServerDown: a singleton with any kind of route runs on another host"
+    interval: 15s
+    input_series:
+      - series: 'haproxy_server_status{instance="edge1", job="haproxy", proxy="web_3600000_1_standard", server="app2", state="DOWN"}'
+        values: '1x100'
+      - series: 'haproxy_server_status{instance="edge1", job="haproxy", proxy="web_0_1_90_grpc_standard", server="app2", state="DOWN"}'
+        values: '1x100'
+      - series: 'haproxy_server_status{instance="edge1", job="haproxy", proxy="web_2000_1_9000", server="app2", state="DOWN"}'
+        values: '1x100'
+      - series: 'haproxy_server_status{instance="edge1", job="haproxy", proxy="web_tcp", server="app2", state="DOWN"}'
+        values: '1x100'
+      - series: 'freehold_replicas_wanted{instance="app2", job="replicas", service="web"}'
+        values: '0x100'
+    alert_rule_test:
+      - {eval_time: 20m, alertname: HaproxyServerDown, exp_alerts: []}
   - name: "HaproxyServerDown: 2 replicas on 5 hosts, and one of the two is down"
     interval: 15s
     input_series:

@@ -20,13 +20,13 @@ groups:
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge?var-host={{ $labels.instance }}"
           runbook: docs/runbooks/HaproxyBackendDown.md
       # The label `instance` is the host that is down, so that HostDown silences this alert. Backends are named
-      # SERVICE_TIMEOUT_RETRIES. If the replicas of a service follow the load, each host reports how many it should run.
+      # SERVICE_MORE. For a singleton, or if the replicas follow the load, each host reports how many it should run.
       # With two replicas on three hosts, one host has none and must not raise this alert.
       - alert: HaproxyServerDown
         expr: >-
           label_replace(count by (server) (
           label_replace(haproxy_server_status{job="haproxy", state="DOWN", server!~".+-unasked|local"} == 1,
-          "service", "$1", "proxy", "(.+)_([0-9]+_[0-9]+(_retry_posts)?|tcp)")
+          "service", "$1", "proxy", "([^_]+)_([0-9].+|tcp)")
           unless on (service, server) label_replace(freehold_replicas_wanted == 0, "server", "$1", "instance", "(.+)")),
           "instance", "$1", "server", "(.+)")
         # HAProxy notices a dead host earlier than Prometheus, but HostDown must fire first to silence this alert. That
