@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
+from typing import Any
 
 from freehold.controller import playbooks
 from freehold.controller.hints import hint
@@ -36,7 +37,8 @@ def due(inventory: str, rerun: Collection[str] = ()) -> list[Deploy]:
     """
     services = playbooks.services(inventory)
     waves = order.waves({name: one.get("after", []) for name, one in services.items()})
-    following = [services[name] for wave in waves for name in wave if services[name]["deploy_on_change"]]
+    ordered = [services[name] for wave in waves for name in wave]
+    following = [one for one in ordered if one["deploy_on_change"]]
     if not following:
         return []
     answers = playbooks.answers(inventory, history.HOSTS, "history").values()
@@ -44,7 +46,7 @@ def due(inventory: str, rerun: Collection[str] = ()) -> list[Deploy]:
     if record is None:
         notes.print("The hosts are new, or etcd does not answer. Services that already run keep their images.")
         return []
-    groups: dict[tuple[str, str], list[str]] = {}
+    changed = set()
     for one in following:
         if one["name"] not in record["declared"]:
             if running := record["images"].get(one["name"]):
@@ -53,11 +55,28 @@ def due(inventory: str, rerun: Collection[str] = ()) -> list[Deploy]:
                 )
                 notes.print(f"{one['name']} keeps {running}. If its `image` has changed, run once: {deploy}")
         elif record["declared"][one["name"]] != one["image"] or one["name"] in rerun:
-            groups.setdefault((one["image"], one["archive"]), []).append(one["name"])
-    for image, archive in groups:
+            changed.add(one["name"])
+    deploys = _grouped(ordered, changed)
+    for image, archive in dict.fromkeys((one.image, one.archive) for one in deploys):
         # Refuses a mistyped tag before the hosts get its settings.
         image_names.resolve(image, archive, [], is_held=lambda _: True)
-    return [Deploy(names, *source) for source, names in groups.items()]
+    return deploys
+
+
+def _grouped(ordered: Sequence[Mapping[str, Any]], changed: Collection[str]) -> list[Deploy]:
+    """Return deploys for the changed services. Those with one image share a deploy, unless `after` forbids it."""
+    deploys: list[Deploy] = []
+    positions: dict[str, int] = {}
+    for one in ordered:
+        position = max((positions[name] for name in one.get("after", [])), default=0)
+        if one["name"] in changed:
+            sources, source = [(each.image, each.archive) for each in deploys], (one["image"], one["archive"])
+            position = [*sources, source].index(source, position)
+            if position == len(deploys):
+                deploys.append(Deploy([], *source))
+            deploys[position].services.append(one["name"])
+        positions[one["name"]] = position
+    return deploys
 
 
 def refuse_waiting(inventory: str) -> None:
