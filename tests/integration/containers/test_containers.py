@@ -219,6 +219,17 @@ def test_the_default_pool_of_celery_works(host: Host) -> None:
     assert host.inside("celery", f"cd /app; gosu nobody python3 -c '{call}'") == "42"
 
 
+def test_the_log_of_a_service_shows_why_its_container_got_no_disk(host: Host) -> None:
+    host.ask("mv /usr/sbin/mkfs.ext4 /usr/sbin/mkfs.aside")
+    try:
+        with pytest.raises(LabError, match="precreate hook"):
+            start(host, "plain")
+        # syslog-ng finds the service by this field.
+        host.ask(soon("journalctl _SYSTEMD_UNIT=svc-plain@1.service | grep 'No such file.*mkfs.ext4'"))
+    finally:
+        host.ask("systemctl stop svc-plain@1; mv /usr/sbin/mkfs.aside /usr/sbin/mkfs.ext4")
+
+
 def test_no_disk_outlives_its_container(host: Host) -> None:
     with pytest.raises(LabError, match="no-such-program"):
         start(host, "missing")

@@ -152,9 +152,8 @@ def set_variables(container: Configuration, files: list[dict[str, str]]) -> None
     container["process"]["env"] = kept + [f"{name}={value}" for name, value in given.items()]
 
 
-def main() -> None:
-    """Change the configuration on its way from standard input to standard output."""
-    container = json.load(sys.stdin)
+def prepare(container: Configuration) -> None:
+    """Give a container what its annotations ask for."""
     given, root = container["annotations"], prepared_root()
     # Unlike --workdir, this creates a missing folder, as Docker does.
     container["process"]["cwd"] = given.get(FOLDER, container["process"]["cwd"])
@@ -167,6 +166,18 @@ def main() -> None:
         files = json.loads(Path(given[FILES]).read_bytes())["files"]
         deliver(container, files, root, "rw" if SIZE in given else "ro")
         set_variables(container, files)
+
+
+def main() -> None:
+    """Change the configuration on its way from standard input to standard output."""
+    container = json.load(sys.stdin)
+    try:
+        prepare(container)
+    except Exception as error:
+        # Podman discards what a hook prints. The journal finds the unit by the process, and this one ends too soon.
+        options = (f"--id={os.getppid()}", "--tag=container-disk", "--priority=err", "--size=4096")
+        run("/usr/bin/logger", *options, f"The container did not get its disk or its files: {error}", check=False)
+        raise
     json.dump(container, sys.stdout)
 
 
