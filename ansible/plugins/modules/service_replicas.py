@@ -137,13 +137,7 @@ class Host:
     def run(self, state: str) -> None:
         """Bring the host to a state; in check mode, only report what would be done."""
         if state == "pulled":
-            if moved := [one.name for one in self._services if self._units.has_moved(one)]:
-                raise FailedError(
-                    f"`kind` or `number` of {', '.join(moved)} has changed. Run `freehold converge` first."
-                )
-            names, opened = {one.name for one in self._services}, open_volumes()
-            if new := [name for name, users in self._volumes.items() if name not in opened and names & set(users)]:
-                raise FailedError(f"This host does not have the volume {new[0]} yet. Run `freehold converge` first.")
+            self._require_converged()
             self._pull()
         elif state == "prepared":
             self._pull()
@@ -168,6 +162,17 @@ class Host:
             self._run()
             if state == "running":
                 self._keep_timers()
+
+    def _require_converged(self) -> None:
+        """Raise FailedError if an entry has changed in a way that a deploy cannot apply."""
+        if moved := [one.name for one in self._services if self._units.has_moved(one)]:
+            raise FailedError(f"`kind` or `number` of {', '.join(moved)} has changed. Run `freehold converge` first.")
+        # Nothing would replace the replicas that run without a lock.
+        if new := [one.name for one in self._services if one.is_singleton and not one.needs_lock]:
+            raise FailedError(f"This host does not have the singleton {new[0]} yet. Run `freehold converge` first.")
+        names, opened = {one.name for one in self._services}, open_volumes()
+        if new := [name for name, users in self._volumes.items() if name not in opened and names & set(users)]:
+            raise FailedError(f"This host does not have the volume {new[0]} yet. Run `freehold converge` first.")
 
     def _do(self, what: str) -> bool:
         """Add a change to the result; return whether to make it, which is false in check mode."""

@@ -116,6 +116,15 @@ class Service:
         return self.is_singleton and (LOCKS / self.name).exists()
 
     @property
+    def needs_lock(self) -> bool:
+        """Whether the unit that this host has for it is that of a singleton."""
+        try:
+            unit = Path(QUADLETS, f"svc-{self.name}@.container").read_text(encoding="utf-8")
+        except FileNotFoundError:
+            return False
+        return f"ConditionPathExists={LOCKS / self.name}" in unit.splitlines()
+
+    @property
     def standby(self) -> Path:
         """The file that lets this host take the lock of a singleton. It names the image that the host keeps for it."""
         return Path(HOME, self.name, "standby")

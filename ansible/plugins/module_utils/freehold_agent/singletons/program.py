@@ -79,10 +79,12 @@ class Keeper:
     def __init__(self, file: Path) -> None:
         self._file, self._units = file, Units()
         self._config: dict[str, Any] = {}
+        self._singletons: dict[str, Singleton] = {}
         self._lease = ""
         self._free_since: dict[str, float] = {}
         self._stopping: dict[str, threading.Thread] = {}
         self._leaving: set[str] = set()
+        self._starting: set[str] = set()
         self._reluctant_until = 0.0
         self._is_ending = False
         self._read()
@@ -90,9 +92,12 @@ class Keeper:
     def _read(self) -> None:
         """Read the configuration. A restart for each change would stop the workers."""
         if (config := json.loads(self._file.read_bytes())) != self._config:
-            self._config, self._singletons = config, singletons(config)
+            self._config, self._listed = config, singletons(config)
             self._host: str = config["host"]
             self._locks, self._proxy = Locks(config["record"], ETCD_SECONDS), HostProxy(config["socket"], 1)
+        # A deploy writes the configuration too, but does not stop a service that the inventory no longer has.
+        unlisted = (item for item in self._singletons.items() if item[0] not in self._listed)
+        self._singletons = {name: one for name, one in unlisted if one.service.needs_lock} | self._listed
 
     def leave(self) -> None:
         """Begin to give away the singletons that another host can run."""
@@ -101,7 +106,6 @@ class Keeper:
 
     def end(self) -> None:
         """Begin to stop the workers. Web services keep running, and the next process takes their locks over."""
-        self._leaving |= set(held_workers())
         self._is_ending = True
 
     def run(self) -> None:
@@ -161,19 +165,22 @@ class Keeper:
         return now >= self._free_since[one.service.name] + turn * PAUSE_SECONDS
 
     def _start(self, service: Service) -> None:
+        self._starting.add(service.name)
         (LOCKS / service.name).write_text(WEB if service.is_web else WORKER, encoding="ascii")
         if not service.cgroups():
             run("systemctl", "start", "--no-block", service.unit(1))
         if service.is_proxied:
             self._proxy.undrain(service, 1)
+        self._starting.remove(service.name)
 
     def _hold(self, service: Service, lock: Lock) -> None:
-        if service.name in self._leaving:
+        if service.name in self._leaving or (self._is_ending and not service.is_web):
             self._hand_over(service, lock)
             return
         file = LOCKS / service.name
-        # etcd's answer to `take` can get lost, and a deploy can change the kind.
-        if not file.exists() or file.read_text(encoding="ascii") != (WEB if service.is_web else WORKER):
+        # etcd's answer to `take` can get lost, a deploy can change the kind, and a step of the start can fail.
+        is_noted = file.exists() and file.read_text(encoding="ascii") == (WEB if service.is_web else WORKER)
+        if not is_noted or service.name in self._starting:
             self._start(service)
         if service.is_web and not lock.is_ready and self._proxy.serving(service):
             self._locks.take(service.name, lock, self._host, self._lease, is_ready=True)
