@@ -5,9 +5,13 @@ A log-in is the ssh command for one host, as a list of words. The last word is t
 
 from __future__ import annotations
 
+import hashlib
+import os
 import shlex
 import subprocess
 from collections.abc import Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 from freehold.errors import NoAnswerError
 
@@ -23,6 +27,10 @@ ARGUMENTS = ("ansible_ssh_args", "ansible_ssh_common_args", "ansible_ssh_extra_a
 VARIABLES = tuple(name for names in (*OPTIONS.values(), ADDRESS, ARGUMENTS) for name in names)
 NOT_REACHED = 255  # the exit status of ssh if it cannot log in
 CONNECT_TIMEOUT = "ConnectTimeout=10"
+# A shared connection ends 5 minutes after its last use, and 15 s after its host has died.
+SHARING = ("ControlMaster=auto", "ControlPersist=300", "ServerAliveInterval=5", "ServerAliveCountMax=2")
+# macOS allows 104 bytes for the path of a socket, and ssh adds 17 while it creates one.
+MAX_SOCKET_BYTES = 86
 
 
 def log_in(host: str, found: Mapping[str, str]) -> list[str]:
@@ -49,6 +57,25 @@ def with_options(log_in: Sequence[str], *, forced: Sequence[str] = (), defaults:
     return [program, *before, *own, *after, address]
 
 
+def shared(log_in: Sequence[str]) -> list[str]:
+    """Return a log-in whose connection stays open for later commands, unless the inventory sets that otherwise."""
+    # Named after all words, because hosts behind different jump hosts can have the same address.
+    name = hashlib.sha256(ascii(list(log_in)).encode()).hexdigest()[:16]
+    socket = Path.home() / ".ansible" / "cp" / f"freehold-{name}"
+    try:
+        socket.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+        can_share = os.access(socket.parent, os.W_OK) and len(bytes(socket)) <= MAX_SOCKET_BYTES
+    except OSError:
+        can_share = False
+    options = (*SHARING, 'ControlPath="{}"'.format(str(socket).replace("%", "%%"))) if can_share else ()
+    return with_options(log_in, defaults=[*options, CONNECT_TIMEOUT, "PreferredAuthentications=publickey"])
+
+
+def as_root(*words: str) -> str:
+    """Return the line of shell that runs a command as root. A new server may have the user root and no sudo."""
+    return f'$([ "$(id -u)" = 0 ] || echo sudo -n) {shlex.join(words)}'
+
+
 def command(log_in: Sequence[str], remote: str, *flags: str) -> list[str]:
     """Return the command that runs a line of shell on the host. `flags` are for ssh, such as `-t`."""
     return [log_in[0], *flags, *log_in[1:], remote]
@@ -68,6 +95,15 @@ def ask(
         )
     except subprocess.TimeoutExpired:
         return subprocess.CompletedProcess(words, NOT_REACHED, "", f"no answer within {seconds:g} s")
+
+
+def ask_all(
+    log_ins: Mapping[str, Sequence[str]], remote: str, stdin: str = "", *, seconds: float | None = None
+) -> dict[str, subprocess.CompletedProcess[str]]:
+    """Run a line of shell on all these hosts at once, and return what `ask` returns for each."""
+    with ThreadPoolExecutor(len(log_ins) or 1) as pool:
+        done = pool.map(lambda log_in: ask(log_in, remote, stdin, seconds=seconds), log_ins.values())
+        return dict(zip(log_ins, done, strict=True))
 
 
 def attach(log_in: Sequence[str], remote: str, *, terminal: bool = False) -> int:

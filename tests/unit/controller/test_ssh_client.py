@@ -37,6 +37,20 @@ def test_forced_options_override_the_inventory_and_defaults_do_not() -> None:
     assert {"port 2", "user own", "connecttimeout 3", "hostname node1"} <= set(shown.splitlines())
 
 
+def test_only_the_same_log_in_shares_a_connection(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    def settings(*options: str) -> dict[str, str]:
+        words = ssh.command(ssh.shared(["ssh", "-F", "none", *options, "node1"]), "true", "-G")
+        return dict(line.split(" ", 1) for line in subprocess.check_output(words, text=True).splitlines())
+
+    monkeypatch.setattr(ssh, "MAX_SOCKET_BYTES", 1000)
+    monkeypatch.setenv("HOME", str(tmp_path / "a 100% home"))
+    assert settings()["controlpath"].startswith(f"{tmp_path}/a 100% home/")
+    assert settings()["controlpath"] == settings()["controlpath"] != settings("-J", "other")["controlpath"]
+    assert settings("-o", "ControlMaster=no")["controlmaster"] == "false"
+    monkeypatch.setattr(ssh, "MAX_SOCKET_BYTES", 10)
+    assert "controlpath" not in settings()
+
+
 def test_ask_sends_input_and_returns_status_and_output(program: str) -> None:
     done = ssh.ask([program, "node1"], "cat; exit 3", "hello")
     assert (done.returncode, done.stdout) == (3, "hello")

@@ -1,0 +1,150 @@
+"""Keep what Ansible has evaluated of an inventory in its state folder, until something changes that it depends on."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import os
+import re
+import time
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+from freehold import files, paths
+from freehold.controller import playbooks, state_folders
+from freehold.service_data import service_numbers
+
+FOLDER = "resolved"
+COMPOSE = "group_vars/all/compose.yml"
+# The keys of a Compose entry that change with each release. No part may keep their values.
+OF_A_RELEASE = frozenset({"image", "archive", "settings", "files"})
+# The files of a state folder that the inventory plugins and the shared defaults read.
+STATE = ("lab.json", "hosts.json", "secrets.yml", "recovery-sheet.confirmed")
+STATE_OF_SERVICES = ("images.json", service_numbers.FILE)
+# The code that evaluates an inventory.
+PROGRAM = (
+    *(paths.ROLES / role for role in ("topology", "sample_shop")),
+    *(paths.COLLECTION / "plugins" / kind for kind in ("filter", "inventory")),
+    *(paths.PACKAGE / package for package in ("controller", "model", "operations")),
+)
+SETTINGS = re.compile(r"ANSIBLE_(?!VAULT_|CONFIG$)\w+|FREEHOLD_LAB|FREEHOLD_LAYOUT|HOME")
+# A plugin, a script or a lookup whose answer can change while all files stay the same, such as a list of AWS instances.
+ASKS_ELSEWHERE = re.compile(
+    rb"""\A\#!|^plugin:\s*+["']?+(?!(freehold\.platform\.)?(lab_hosts|lab_state|added_hosts)\b)
+    |\b(lookup|query|q)\(\s*+(?!["'](ansible\.builtin\.)?(env["']|file',\ topology_state_dir\ ~\ '/images\.json'))""",
+    re.MULTILINE | re.VERBOSE,
+)
+ELSEWHERE_SECONDS = 60
+
+Variables = Mapping[str, Mapping[str, Any]]
+
+
+@dataclass(frozen=True)
+class Part:
+    """Facts that are kept together. `reduce` gets the `variables` of each host, and returns JSON without secrets.
+
+    `given` defines further variables. Only a part that `has_services` may depend on the entries of services.
+    """
+
+    name: str
+    variables: Sequence[str]
+    reduce: Callable[[Variables], Any]
+    given: Mapping[str, str] = field(default_factory=dict)
+    has_services: bool = False
+
+
+def read(inventory: str, *parts: Part) -> list[Any]:
+    """Return the facts of each part. One playbook evaluates all that are outdated.
+
+    Raises:
+        InventoryError: the inventory cannot be read.
+    """
+    folder = paths.inventory(inventory).resolve()
+    state = state_folders.state_folder(folder)
+    if state is None or not state.is_dir():
+        return list(_evaluate(inventory, parts)[0].values())
+    # Before Ansible reads the files: a change during its run must make the result outdated.
+    sources, found = _Sources(folder, state), {}
+    for part in parts:
+        with suppress(OSError, ValueError, KeyError, TypeError):
+            kept = files.read_json(state / FOLDER / f"{part.name}.json")
+            if kept["key"] == sources.key(part) and 0 <= time.time() - kept["at"] < sources.seconds:
+                found[part.name] = kept["facts"]
+    if outdated := [part for part in parts if part.name not in found]:
+        new, named = _evaluate(inventory, outdated)
+        found |= new
+        for part in outdated if named and Path(named).resolve() == state.resolve() else ():
+            kept = {"key": sources.key(part), "at": time.time(), "facts": new[part.name]}
+            with suppress(OSError):  # a user who may only read the folder waits for Ansible each time
+                files.replace(state / FOLDER / f"{part.name}.json", json.dumps(kept), files.PRIVATE)
+    return [found[part.name] for part in parts]
+
+
+def _evaluate(inventory: str, parts: Sequence[Part]) -> tuple[dict[str, Any], str]:
+    """Return the facts of each part by its name, and the state folder as Ansible sees it."""
+    names = dict.fromkeys([state_folders.VARIABLE, *(name for part in parts for name in part.variables)])
+    given = {name: value for part in parts for name, value in part.given.items()}
+    hosts = playbooks.variables(inventory, "all", *names, given=given)
+    facts = {part.name: json.loads(json.dumps(part.reduce(hosts))) for part in parts}
+    return facts, next(iter(hosts.values()))[state_folders.VARIABLE]
+
+
+class _Sources:
+    """Checksums of all that the facts of an inventory depend on, and for how many `seconds` these can be trusted."""
+
+    def __init__(self, folder: Path, state: Path) -> None:
+        texts = {file: _content(file) for file in _below(folder, without=state) if file != folder / COMPOSE}
+        self.seconds = ELSEWHERE_SECONDS if any(map(ASKS_ELSEWHERE.search, texts.values())) else float("inf")
+        # A variable of the environment counts if the inventory names it.
+        named = {word.decode() for text in texts.values() for word in re.findall(rb"""["'](\w+)["']""", text)}
+        self._hosts = _checksum(
+            texts,
+            [paths.project(), _content(paths.project() / "ansible.cfg")],
+            sorted(item for item in os.environ.items() if item[0] in named or SETTINGS.fullmatch(item[0])),
+            [_content(state / name) for name in STATE],
+            sorted(file.name for file in state.glob("artifacts/*")),
+            [(file, file.stat().st_mtime_ns) for top in PROGRAM for file in _below(top)],
+        )
+        self._services = _checksum(
+            self._hosts, _without_releases(folder / COMPOSE), [_content(state / name) for name in STATE_OF_SERVICES]
+        )
+
+    def key(self, part: Part) -> str:
+        """Return the checksum for one part."""
+        return self._services if part.has_services else self._hosts
+
+
+def _below(top: Path, without: Path | None = None) -> Iterator[Path]:
+    """Yield the files below a folder in a fixed order, without hidden ones."""
+    for parent, folders, names in os.walk(top, followlinks=True):
+        folders[:] = sorted(one for one in folders if not one.startswith((".", "__")) and Path(parent, one) != without)
+        yield from (Path(parent, name) for name in sorted(names) if not name.startswith("."))
+
+
+def _content(file: Path) -> bytes:
+    try:
+        return file.read_bytes()
+    except OSError:
+        return b""
+
+
+def _without_releases(file: Path) -> object:
+    """Return the entries of Compose projects without the keys OF_A_RELEASE, or all of a file that has another form."""
+    text = _content(file)
+    try:
+        projects = yaml.load(text, getattr(yaml, "CBaseLoader", yaml.BaseLoader))["topology_compose_services"]  # noqa: S506
+        return {
+            project: [{key: one[key] for key in one if key not in OF_A_RELEASE} for one in entries]
+            for project, entries in projects.items()
+        }
+    except (yaml.YAMLError, KeyError, TypeError, AttributeError):
+        return text
+
+
+def _checksum(*values: object) -> str:
+    return hashlib.sha256(ascii(values).encode()).hexdigest()

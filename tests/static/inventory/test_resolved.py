@@ -1,0 +1,46 @@
+"""What commands keep of an inventory that Ansible has evaluated."""
+
+from __future__ import annotations
+
+import os
+import shutil
+from pathlib import Path
+
+import pytest
+import yaml
+
+from freehold import paths
+from freehold.compose import record
+from freehold.controller import playbooks, resolved
+from tests import ROOT
+
+HIDDEN = "made-up-only-for-a-test"
+
+
+def test_hosts_and_services_are_kept_without_secrets(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    inventory, state = tmp_path / "inventories/shop", tmp_path / ".state/shop"
+    shutil.copytree(ROOT / "inventories/example", inventory)
+    state.mkdir(parents=True)
+    own = {"name": "own", "image": "own:1", "settings": {"KEY": "{{ key }}"}, "command": ["serve", "{{ key }}"]}
+    own |= {"port": 80, "routes": [{"path": "/own/more"}, {"path": "/own/"}], "needs": {"postgres": {}}}
+    variables = {"sample_shop_enabled": False, "key": HIDDEN, "services": [own]}
+    (inventory / "group_vars/all/vault.yml").write_text(yaml.safe_dump(variables))
+    web = {"name": "blog-web", "image": "blog:1", "port": 80, "routes": [{"host": "blog.example.com", "path": "/"}]}
+    with record.changed(inventory / "group_vars/all/compose.yml", "blog", [web], {}):
+        name = os.path.relpath(inventory, paths.project() / "inventories")
+
+    services, expected = resolved.services(name), playbooks.log_ins(name, "all")
+    monkeypatch.delattr(playbooks, "variables")
+    platform = resolved.platform(name)
+    assert resolved.services(name) == services
+    assert {one.name: (one.project, one.addresses) for one in services.values()} == {
+        "own": ("", ["https://198.51.100.30/own"]),
+        "blog-web": ("blog", ["https://blog.example.com"]),
+    }
+    assert {host: one.log_in for host, one in platform.hosts.items()} == expected
+    assert (platform.group("registry"), platform.group("node3"), platform.state) == (
+        ["node1", "node2"],
+        ["node3"],
+        state,
+    )
+    assert [HIDDEN in file.read_text() for file in state.glob("resolved/*")] == [False, False]
