@@ -29,11 +29,10 @@ from freehold.commands.lab import lab
 from freehold.commands.parameters import Argument, OneOf
 from freehold.controller.hints import MAKE
 from freehold.controller.progress import ENDED_STATUS, end_commands, notes
-from freehold.errors import MISUSED, UserError
+from freehold.errors import INTERRUPTED, MISUSED, UserError
 
 SHELLS = ("bash", "fish", "zsh")
 COMPLETION = "_FREEHOLD_COMPLETE"  # the variable by which a shell asks for completions
-INTERRUPTED = 130
 
 
 @click.group(cls=Commands, epilog="`COMMAND --help` shows the options of a command and an example.")

@@ -6,6 +6,7 @@ docs/reference/commands.md lists the statuses.
 from __future__ import annotations
 
 FAILED, MISUSED, NO_ANSWER = 1, 2, 3
+INTERRUPTED = 130
 
 
 class UserError(Exception):

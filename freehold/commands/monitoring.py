@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import rich_click as click
 
+from freehold.commands import application
 from freehold.commands.command import OPERATE, Panel
 from freehold.commands.options import HOST_NAME, INVENTORY, JSON, MAX_LOG_LINES, SINCE
-from freehold.commands.parameters import Argument, Number, Option, Text
+from freehold.commands.parameters import Number, Option, Text
 
 COMMANDS = Panel(OPERATE)
 SERVICE_NAME = Text("name", r"[A-Za-z0-9@._-]*", "contain only letters, digits and @ . _ -")
@@ -15,9 +16,7 @@ SERVICE_NAME = Text("name", r"[A-Za-z0-9@._-]*", "contain only letters, digits a
 @COMMANDS.command(
     "status",
     params=[
-        Argument(
-            ["service"],
-            envvar="SERVICE",
+        application.Service(
             type=SERVICE_NAME,
             default="",
             example="shop",
@@ -25,16 +24,17 @@ SERVICE_NAME = Text("name", r"[A-Za-z0-9@._-]*", "contain only letters, digits a
             help="Show only this service: its image, its replicas and what it needs.",
         ),
         Option(["--go-live", "checklist"], is_flag=True, help="Check whether it is ready for users."),
+        Option(["--versions"], is_flag=True, is_usual=False, help="Also show the groups and packages of each host."),
         JSON,
         INVENTORY,
     ],
 )
-def _status(inventory: str, service: str, checklist: bool, as_json: bool) -> int:
-    """Show hosts, versions, leaders, alerts and waiting updates.
+def _status(inventory: str, service: str, checklist: bool, versions: bool, as_json: bool) -> int:
+    """Show what is wrong, the services, the hosts, and their leaders.
 
     The exit status is 1 if something is wrong, and 3 if no host answers.
     """
-    from freehold.operations.monitoring import go_live, service_status, status
+    from freehold.operations.monitoring import go_live, service_status, status_page
 
     if checklist and service:
         raise click.UsageError("--go-live checks the whole platform. Leave out the service.")
@@ -42,19 +42,20 @@ def _status(inventory: str, service: str, checklist: bool, as_json: bool) -> int
         return go_live.show(inventory, as_json=as_json)
     if service:
         return service_status.show(inventory, service, as_json=as_json)
-    return status.show(inventory, as_json=as_json)
+    return status_page.show(inventory, as_json=as_json, versions=versions)
 
 
 @COMMANDS.command(
     "logs",
     params=[
-        Argument(
-            ["service"],
-            envvar="SERVICE",
+        application.Service(
             type=SERVICE_NAME,
             default="",
             example="orders-api",
             help="Only lines of this service or systemd unit.",
+        ),
+        Option(
+            ["--follow", "-f"], is_flag=True, is_usual=False, help="Keep printing new lines, until you press Ctrl-C."
         ),
         SINCE,
         Option(["--text"], example="timeout", help="Only lines that contain this text."),
@@ -70,13 +71,15 @@ def _status(inventory: str, service: str, checklist: bool, as_json: bool) -> int
         INVENTORY,
     ],
 )
-def _logs(*, inventory: str, service: str, host: str, since: str, text: str, lines: int) -> None:
+def _logs(*, inventory: str, service: str, follow: bool, host: str, since: str, text: str, lines: int) -> int:
     """Show logs of all hosts.
 
-    Give at least a service, a host or a text.
+    Give at least a service, a host or a text. In the folder of an application, the default is all its services.
     """
     from freehold.operations.monitoring import logs
 
-    if not (service or host or text):
+    own = [name for name in application.services(inventory) if service in ("", name)]
+    if not (service or host or text or own):
         raise click.UsageError("Give a service, a host or a text.")
-    logs.show(inventory, logs.Wanted(service, host, since, text, lines))
+    wanted = logs.Wanted(service, host, since, text, lines, own)
+    return logs.follow(inventory, wanted) if follow else logs.show(inventory, wanted)

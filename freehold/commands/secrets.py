@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from freehold import paths
+from freehold.commands import application
 from freehold.commands.command import START, Panel
 from freehold.commands.options import DOWNTIME, INVENTORY
 from freehold.commands.parameters import Argument, Number, OneOf, Option
@@ -32,9 +33,7 @@ ACTIONS = {
             is_usual=False,
             help="One of set, list, show, unset and rotate.",
         ),
-        Argument(
-            ["service"],
-            envvar="SERVICE",
+        application.Service(
             default="",
             example="shop",
             is_usual=False,

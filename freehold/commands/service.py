@@ -7,6 +7,7 @@ from pathlib import Path
 import rich_click as click
 from click.core import ParameterSource
 
+from freehold.commands import application
 from freehold.commands.command import OPERATE, Panel
 from freehold.commands.options import CONFIRM, INVENTORY, JSON, command_words
 from freehold.commands.parameters import Argument, Option, Text
@@ -27,7 +28,7 @@ DOMAIN = Text(
 @COMMANDS.command(
     "shell",
     params=[
-        Argument(["service"], envvar="SERVICE", example="hello", help="Service whose replica to enter."),
+        application.Service(example="hello", help="Service whose replica to enter."),
         command_words("ls /tmp", "Command to run there instead of a shell.", is_usual=False),
         Option(
             ["--host"],
@@ -51,7 +52,7 @@ def _shell(inventory: str, service: str, host: str, words: tuple[str, ...]) -> i
 @COMMANDS.command(
     "run",
     params=[
-        Argument(["service"], envvar="SERVICE", example="shop", help="Service whose image and settings to use."),
+        application.Service(example="shop", help="Service whose image and settings to use."),
         command_words("python manage.py migrate", "Command to run instead of a shell."),
         Option(["--schedule"], example="report", is_usual=False, help="Run this schedule of the service at once."),
         INVENTORY,
@@ -169,7 +170,7 @@ def _deploy_key(inventory: str, service: str, key: Path) -> None:
 @COMMANDS.command(
     "history",
     params=[
-        Argument(["service"], envvar="SERVICE", default="", example="orders-api", help="Only this service."),
+        application.Service(default="", example="orders-api", help="Only this service."),
         JSON,
         INVENTORY,
     ],
@@ -178,10 +179,10 @@ def _history(inventory: str, service: str, as_json: bool) -> None:
     """Show the deploys of services, and the command that restores the previous image."""
     from freehold.operations.deploys import history
 
-    history.show(inventory, service, as_json=as_json)
+    history.show(inventory, service, as_json=as_json, default=application.services(inventory))
 
 
-_DATABASE_USER = Argument(["service"], envvar="SERVICE", example="shop", help="Service that needs postgres.")
+_DATABASE_USER = application.Service(example="shop", help="Service that needs postgres.")
 
 
 @COMMANDS.command("psql", params=[_DATABASE_USER, INVENTORY])
@@ -196,7 +197,13 @@ def _psql(inventory: str, service: str) -> int:
     "import",
     params=[
         _DATABASE_USER,
-        Argument(["file"], envvar="FILE", example="dump.sql", help="SQL or pg_dump's custom format, also with gzip."),
+        Argument(
+            ["file"],
+            envvar="FILE",
+            type=click.Path(resolve_path=True, readable=False),
+            example="dump.sql",
+            help="SQL or pg_dump's custom format, also with gzip.",
+        ),
         INVENTORY,
     ],
 )

@@ -10,11 +10,11 @@ from pathlib import Path
 import rich_click as click
 
 from freehold import paths
-from freehold.compose import choice, document, images, record, report, validation
+from freehold.compose import choice, document, images, origin, record, report, validation
 from freehold.compose.inventory import Inventory
 from freehold.compose.plan import Plan, make
 from freehold.compose.service import Source
-from freehold.controller import playbooks, prerequisites
+from freehold.controller import links, playbooks, prerequisites
 from freehold.controller.hints import hint
 from freehold.controller.progress import phase
 from freehold.errors import UserError
@@ -66,8 +66,17 @@ def run(inventory: str, places: Sequence[Path], *, domain: str = "", check: bool
         converge.converge(inventory, rerun=[one.name for one in plan.applications if one.is_job])
         for old in set(folder.glob("*.tar")) - {image.archive for image in saved.values()}:
             old.unlink()
+    _link(inventory, places[0], plan.project)
     print(f"Deployed {plan.project}. Commit {paths.short(file)}. Next: {hint('status', inventory=inventory)}")
     return 0
+
+
+def _link(inventory: str, place: Path, project: str) -> None:
+    """Link the folder that the user named. Nothing in its files can choose another one."""
+    folder = place if place.is_dir() else place.parent
+    for one in dict.fromkeys([folder, origin.folder(folder / choice.NAMES[0])]):
+        if note := links.add(one, inventory, project):
+            print(note)
 
 
 def _show(inventory: str, plan: Plan) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import shlex
 
 import click
@@ -15,13 +16,14 @@ ARGUMENTS = frozenset({"action", "host", "image", "secret", "service"})
 def hint(command: str, /, **values: str | bool) -> str:
     """Return a command to type next, such as `freehold logs keycloak`. The value of a flag is True.
 
-    Empty values and the default inventory are left out.
+    Empty values are left out, and so is the lab unless another inventory is the default.
     """
     context = click.get_current_context(silent=True)
     program = MAKE if context is None else str(context.find_root().info_name)
     words = [program, command]
+    default = os.environ.get("FREEHOLD_INVENTORY") or "lab"
     for name, value in values.items():
-        if not value or (name, value) == ("inventory", "lab"):
+        if not value or (name == "inventory" and value == default == "lab"):
             continue
         option = f"--{name.replace('_', '-')}"
         if program == MAKE:

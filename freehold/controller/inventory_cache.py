@@ -16,7 +16,7 @@ from typing import Any
 import yaml
 
 from freehold import files, paths
-from freehold.controller import playbooks, state_folders
+from freehold.controller import playbooks, specs, state_folders
 from freehold.service_data import service_numbers
 
 FOLDER = "resolved"
@@ -28,7 +28,7 @@ STATE = ("lab.json", "hosts.json", "secrets.yml", "recovery-sheet.confirmed")
 STATE_OF_SERVICES = ("images.json", service_numbers.FILE)
 # The code that evaluates an inventory.
 PROGRAM = (
-    *(paths.ROLES / role for role in ("topology", "sample_shop")),
+    paths.ROLES / "topology",
     *(paths.COLLECTION / "plugins" / kind for kind in ("filter", "inventory")),
     *(paths.PACKAGE / package for package in ("controller", "model", "operations")),
 )
@@ -102,13 +102,14 @@ class _Sources:
         self.seconds = ELSEWHERE_SECONDS if any(map(ASKS_ELSEWHERE.search, texts.values())) else float("inf")
         # A variable of the environment counts if the inventory names it.
         named = {word.decode() for text in texts.values() for word in re.findall(rb"""["'](\w+)["']""", text)}
+        applications = [paths.ROLES / name for name in specs.applications()]
         self._hosts = _checksum(
             texts,
             [paths.project(), _content(paths.project() / "ansible.cfg")],
             sorted(item for item in os.environ.items() if item[0] in named or SETTINGS.fullmatch(item[0])),
             [_content(state / name) for name in STATE],
             sorted(file.name for file in state.glob("artifacts/*")),
-            [(file, file.stat().st_mtime_ns) for top in PROGRAM for file in _below(top)],
+            [(file, file.stat().st_mtime_ns) for top in (*PROGRAM, *applications) for file in _below(top)],
         )
         self._services = _checksum(
             self._hosts, _without_releases(folder / COMPOSE), [_content(state / name) for name in STATE_OF_SERVICES]

@@ -15,6 +15,9 @@ from freehold.errors import WrongValueError
 from freehold.model.components import ports_in_use
 from freehold.model.volumes import mounts
 
+# Services are evaluated on one host only, because that takes long.
+IS_FIRST_APP_HOST = "inventory_hostname in (groups.app | default([]))[:1]"
+
 
 @dataclass(frozen=True)
 class Host:
@@ -165,8 +168,7 @@ SERVICES = Part(
     ("resolved_services", "resolved_projects", "topology_url"),
     _services,
     given={
-        # On one host only, because it takes long. A group may have its own `services`.
-        "resolved_services": "{{ topology_services if inventory_hostname in (groups.app | default([]))[:1] else [] }}",
+        "resolved_services": f"{{{{ topology_services if {IS_FIRST_APP_HOST} else [] }}}}",
         "resolved_projects": "{{ topology_compose_services | zip(topology_compose_services.values()"
         " | map('map', attribute='name')) }}",
     },

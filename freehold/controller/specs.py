@@ -62,14 +62,14 @@ def kind(option: dict[str, Any]) -> str:
     return str(option.get("type", "str")) + (f" of {elements}" if elements else "")
 
 
-def _applications() -> list[str]:
+def applications() -> list[str]:
     """Return the names of the roles that describe an application instead of a component."""
     return [entry["role"] for entry in _load(paths.ROLES / "topology/meta/main.yml")["dependencies"]]
 
 
 def rule_files() -> list[Path]:
     """Return the files with the alerts of the platform and of its applications."""
-    folders = ("prometheus/files/rules", *(f"{name}/files" for name in _applications()))
+    folders = ("prometheus/files/rules", *(f"{name}/files" for name in applications()))
     return sorted(file for folder in folders for file in paths.ROLES.glob(f"{folder}/*.yml"))
 
 
@@ -79,12 +79,12 @@ def secrets(*, with_sample: bool = True) -> dict[str, list[str]]:
     Those are the roles' str options with `no_log: true`, and what the services of an application name as their own.
     """
     found: dict[str, list[str]] = {}
-    applications = _applications()
-    for role in (role for role in roles() if with_sample or role.name not in applications):
+    names = applications()
+    for role in (role for role in roles() if with_sample or role.name not in names):
         for name, option in role.options.items():
             if option.get("no_log") and option.get("type") == "str":
                 found.setdefault(name, []).append(role.name)
-        lists = (value for value in role.defaults.values() if role.name in applications and isinstance(value, list))
+        lists = (value for value in role.defaults.values() if role.name in names and isinstance(value, list))
         for service in chain(*lists):
             for name in (*service.get("secrets", []), *service.get("pre_deploy_secrets", [])):
                 found.setdefault(name, []).append(service["name"])

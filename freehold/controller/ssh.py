@@ -9,9 +9,14 @@ import hashlib
 import os
 import shlex
 import subprocess
+import time
 from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from pathlib import Path
+from queue import Empty, SimpleQueue
+from threading import Thread
+from typing import Any
 
 from freehold.errors import NoAnswerError
 
@@ -104,6 +109,44 @@ def ask_all(
     with ThreadPoolExecutor(len(log_ins) or 1) as pool:
         done = pool.map(lambda log_in: ask(log_in, remote, stdin, seconds=seconds), log_ins.values())
         return dict(zip(log_ins, done, strict=True))
+
+
+def ask_any(
+    log_ins: Mapping[str, Sequence[str]], remote: str, *, grace: float = 0
+) -> dict[str, subprocess.CompletedProcess[str]]:
+    """Run a line of shell that only reads on all these hosts, and return the results that arrive in time.
+
+    After the first success, the other hosts have `grace` seconds. So a dead host does not delay the command.
+    """
+    pipes: dict[str, Any] = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
+    running = {
+        host: subprocess.Popen(command(log_in, remote), text=True, errors="replace", **pipes)
+        for host, log_in in log_ins.items()
+    }
+    results: dict[str, subprocess.CompletedProcess[str]] = {}
+    ended: SimpleQueue[tuple[str, tuple[str, str]]] = SimpleQueue()
+    for host in running:
+        # Nothing waits for these threads: a shared connection to a dead host keeps the pipes open.
+        Thread(target=lambda name: ended.put((name, running[name].communicate())), args=(host,), daemon=True).start()
+    until = None
+    try:
+        with suppress(Empty):
+            while len(results) < len(running):
+                host, output = ended.get(timeout=until and max(until - time.monotonic(), 0))
+                results[host] = subprocess.CompletedProcess(running[host].args, running[host].returncode, *output)
+                if until is None and not results[host].returncode:
+                    until = time.monotonic() + grace
+    finally:
+        for process in running.values():
+            process.terminate()
+    return {host: results[host] for host in running if host in results}
+
+
+def last_words(done: subprocess.CompletedProcess[str]) -> str:
+    """Return why a line of shell has failed."""
+    if done.returncode == NOT_REACHED:
+        return "does not answer over SSH"
+    return done.stderr.strip().rpartition("\n")[2] or f"exit status {done.returncode}"
 
 
 def attach(log_in: Sequence[str], remote: str, *, terminal: bool = False) -> int:

@@ -3,14 +3,28 @@
 from __future__ import annotations
 
 import json
+from base64 import b64decode
+from collections import defaultdict
+from collections.abc import Collection
 from dataclasses import asdict, dataclass
+from operator import itemgetter
 
-from freehold.controller import playbooks
+from freehold.controller import playbooks, resolved, ssh
 from freehold.controller.hints import hint
 from freehold.controller.progress import console, notes
 from freehold.errors import NoAnswerError, UserError, WrongValueError
 
 HOSTS = "app"
+PREFIX = "/freehold/services/"
+# The exit status on a host of the first release, which has no password for etcd.
+NO_LOGIN = 78
+LIST = f"""
+password=$(cat /etc/etcd-root-password) || exit {NO_LOGIN}
+cd /etc/freehold/pki
+ETCDCTL_USER="root:$password" exec etcdctl --endpoints="https://127.0.0.1:$1" --cacert=ca.crt --cert=etcd.crt \\
+  --key=etcd.key --dial-timeout=10s --command-timeout=10s --write-out=json get --prefix {PREFIX}
+"""
+UNREADABLE = "The history of the services cannot be read."
 
 
 @dataclass(frozen=True)
@@ -35,8 +49,8 @@ class History:
         return next((change.image for change in reversed(self.changes) if change.image != self.image), "")
 
 
-def show(inventory: str, service: str, *, as_json: bool = False) -> None:
-    """Print the changes of a service's image, or of all services'.
+def show(inventory: str, service: str, *, as_json: bool = False, default: Collection[str] = ()) -> None:
+    """Print the changes of a service's image. Without a service, print those of the `default` ones, or of all.
 
     Raises UserError where the record cannot be read, and WrongValueError where there is no such service.
     """
@@ -44,7 +58,8 @@ def show(inventory: str, service: str, *, as_json: bool = False) -> None:
     if service and service not in found:
         known = ", ".join(found) or "none yet"
         raise WrongValueError("service", f"must be a service that was deployed: {known} (it is {service})")
-    histories = {service: found[service]} if service else found
+    shown = [service] if service else default or found
+    histories = {name: history for name, history in found.items() if name in shown}
     if as_json:
         print(json.dumps({name: asdict(history) for name, history in histories.items()}, indent=2))
     else:
@@ -53,13 +68,39 @@ def show(inventory: str, service: str, *, as_json: bool = False) -> None:
 
 def read(inventory: str) -> dict[str, History]:
     """Return the histories of all services, by name."""
+    platform = resolved.platform(inventory)
+    remote = ssh.as_root("sh", "-c", LIST, "sh", str(platform.ports["etcd_client"]))
+    answers = ssh.ask_any(platform.log_ins("etcd"), remote)
+    if listed := next((done.stdout for done in answers.values() if not done.returncode), ""):
+        return _from_keys(json.loads(listed).get("kvs", []))
+    if any(done.returncode == NO_LOGIN for done in answers.values()):
+        return _from_playbook(inventory)
+    for host, done in answers.items():
+        notes.print(f"{host}: {ssh.last_words(done)}")
+    unreachable = all(done.returncode == ssh.NOT_REACHED for done in answers.values())
+    raise (NoAnswerError if unreachable else UserError)(UNREADABLE)
+
+
+def _from_keys(pairs: list[dict[str, str]]) -> dict[str, History]:
+    """Return the histories in the record that freehold_agent/services/record.py writes."""
+    images, changes = {}, defaultdict(list)
+    for pair in pairs:
+        name, _, entry = b64decode(pair["key"]).decode().removeprefix(PREFIX).partition("/")
+        if entry == "image":
+            images[name] = b64decode(pair.get("value", "")).decode()
+        elif entry.startswith("history/"):
+            changes[name].append(json.loads(b64decode(pair["value"])))
+    return {name: _history(images[name], sorted(changes[name], key=itemgetter("at"))) for name in sorted(images)}
+
+
+def _from_playbook(inventory: str) -> dict[str, History]:
+    """Return the histories with the login of the inventory."""
     answers = playbooks.answers(inventory, HOSTS, "history")
     record = next((answer for answer in answers.values() if "histories" in answer), None)
     if record is None:
         for host, answer in answers.items():
             notes.print(f"{host}: {answer.get('msg', 'does not answer')}")
-        unreachable = all(answer.get("unreachable") for answer in answers.values())
-        raise (NoAnswerError if unreachable else UserError)("The history of the services cannot be read.")
+        raise UserError(UNREADABLE)
     images: dict[str, str] = record["images"]
     return {name: _history(images[name], record["histories"][name]) for name in sorted(images)}
 

@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 import shlex
-from concurrent.futures import ThreadPoolExecutor
 
-from freehold.controller import playbooks, ssh
+from freehold.controller import resolved, ssh
 from freehold.controller.progress import notes
 
 
@@ -15,9 +14,7 @@ def run(inventory: str, script: str, *, everywhere: bool = False) -> dict[str, s
     Raises NoAnswerError if it worked on none, or with `everywhere` if it failed on any.
     """
     remote = f"sudo sh -c {shlex.quote(script)}"
-    log_ins = playbooks.log_ins(inventory, "edge")
-    with ThreadPoolExecutor(len(log_ins)) as pool:
-        done = dict(zip(log_ins, pool.map(lambda log_in: ssh.ask(log_in, remote), log_ins.values()), strict=True))
+    done = ssh.ask_all(resolved.platform(inventory).log_ins("edge"), remote)
     failed = [host for host, one in done.items() if one.returncode]
     for host in failed:
         notes.print(f"{host}: {(done[host].stderr or done[host].stdout).strip()}")

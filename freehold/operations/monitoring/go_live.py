@@ -32,7 +32,7 @@ VARIABLES = (
     *("fleet_provider", "topology_url", "topology_tier_networks", "topology_application", "base_automatic_updates"),
     *("haproxy_ban_after", "keycloak_sign_up", "keycloak_operators_second_factor", "keycloak_own_audiences"),
     *QUOTAS,
-    *status.VARIABLES,
+    *("address", "zone", "group_names", "topology_vip", *status.SETTINGS.variables),
 )
 
 Hosts = Mapping[str, Mapping[str, Any]]
@@ -59,7 +59,7 @@ class Check:
 def show(inventory: str, *, as_json: bool) -> int:
     """Print the result of each check, and return the exit status."""
     hosts = playbooks.variables(inventory, "all", *VARIABLES)
-    found, first = status.read(inventory, hosts), next(iter(hosts.values()))
+    found, first = status.read(inventory), next(iter(hosts.values()))
     checks = [
         Check("health", "; ".join([*found.problems, *(f"the alert {name} fires" for name in found.alerts or [])])),
         Check("certificate", _certificate(inventory, first["topology_url"])),

@@ -5,6 +5,7 @@ Sent there by `make status` and by the tests of the whole system; needs nothing 
 
 from __future__ import annotations
 
+import contextlib
 import fnmatch
 import glob
 import json
@@ -14,6 +15,7 @@ import subprocess
 import sys
 import time
 import urllib.parse
+from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any
 
 PKI, OPENBAO = "/etc/freehold/pki", "/etc/freehold/openbao.json"
@@ -32,6 +34,11 @@ STORES = {"valkey": SPREAD, "rabbitmq": "/etc/rabbitmq/rabbitmq.conf"}
 OPEN_VOLUME = "/var/lib/freehold-volumes/{}/open"
 SINGLETONS, LOCKS = "/etc/freehold/singletons.json", "/run/freehold-singletons"
 OWN_VALKEYS = "/etc/valkey/own/*.server.conf"
+SERVICES, QUADLETS = "/etc/freehold/services", "/etc/containers/systemd/freehold"
+UNIT_FILES, CGROUPS = "/etc/systemd/system", "/sys/fs/cgroup"
+# For how long the CPU time of replicas is counted.
+SAMPLE_SECONDS = 0.4
+QUESTIONS_AT_ONCE = 12
 # `or` drops rows on its right whose labels are on its left too. It compares the metric's name only where `on` has it.
 COUNTS = (
     "max by (__name__, service, tier) "
@@ -167,9 +174,10 @@ def tell(question: Any, *arguments: Any) -> Any:  # noqa: ANN401
 
 
 def enabled() -> list[str]:
-    """Return the units that start at boot."""
-    listed = json.loads(run("systemctl", "list-unit-files", "--state=enabled", "--output=json"))
-    return [line["unit_file"] for line in listed]
+    """Return the units that start at boot. `systemctl list-unit-files` would take half a second."""
+    links = (link for kind in ("wants", "requires") for link in glob.glob(f"{UNIT_FILES}/*.{kind}/*"))
+    names = {os.path.basename(link) for link in links if os.path.exists(link)}
+    return sorted(name for name in names if os.path.realpath(f"{UNIT_FILES}/{name}") != os.devnull)
 
 
 def versions(started: list[str], packages: dict[str, str]) -> dict[str, str]:
@@ -264,39 +272,102 @@ def singletons() -> dict[str, bool]:
     return {name: os.path.exists(f"{LOCKS}/{name}") for name in names}
 
 
+def image(name: str) -> str:
+    """Return the image that a service has on this host, or nothing."""
+    if os.path.exists(f"{SERVICES}/{name}/task.json"):
+        with open(f"{SERVICES}/{name}/user.json", encoding="utf-8") as file:
+            return str(json.load(file)["image"])
+    for path in glob.glob(f"{QUADLETS}/svc-{name}@.container"):
+        with open(path, encoding="utf-8") as file:
+            return file.read().partition("\nImage=")[2].split()[0].partition("/")[2]
+    return ""
+
+
+def _number(path: str, name: str = "") -> int:
+    """Return the number behind a name in a file of the kernel, or 0 if its process or cgroup has ended."""
+    try:
+        with open(path, encoding="utf-8") as file:
+            found = re.search(rf"^{name}\s*(\d+)", file.read(), re.MULTILINE)
+    except OSError:
+        return 0
+    return int(found[1]) if found else 0
+
+
+def memory(cgroup: str) -> int:
+    """Return the bytes that a cgroup uses, without cached files that the kernel can drop."""
+    if used := _number(f"{cgroup}/memory.current"):
+        return used - _number(f"{cgroup}/memory.stat", "inactive_file ")
+    # Hosts that are containers may have no memory controller.
+    for path in glob.glob(f"{glob.escape(cgroup)}/**/cgroup.procs", recursive=True):
+        with contextlib.suppress(OSError), open(path, encoding="utf-8") as file:
+            used += sum(_number(f"/proc/{pid}/smaps_rollup", "Pss:") << 10 for pid in file.read().split())
+    return used
+
+
+def services() -> dict[str, dict[str, Any]]:
+    """Return for each service its `image`, and of its replicas how many are `running`, and their `cpus` and `bytes`."""
+    shown = run("systemctl", "show", "--property=Id,SubState,ControlGroup", "svc-*@*.service")
+    listed = [dict(line.split("=", 1) for line in block.splitlines()) for block in shown.split("\n\n") if block]
+    cgroups = {one["Id"]: CGROUPS + one["ControlGroup"] for one in listed if one["SubState"] == "running"}
+    start, before = time.monotonic(), {unit: _number(f"{one}/cpu.stat", "usage_usec") for unit, one in cgroups.items()}
+    time.sleep(SAMPLE_SECONDS if cgroups else 0)
+    after = {unit: _number(f"{one}/cpu.stat", "usage_usec") for unit, one in cgroups.items()}
+    seconds, found = time.monotonic() - start, {}
+    for name in map(os.path.basename, glob.glob(f"{SERVICES}/*")):
+        own = [unit for unit in cgroups if unit.startswith(f"svc-{name}@")]
+        found[name] = {
+            "image": image(name),
+            "running": len(own),
+            "cpus": sum(max(after[unit] - before[unit], 0) / 1e6 / seconds for unit in own),
+            "bytes": sum(memory(cgroups[unit]) for unit in own),
+        }
+    return found
+
+
 def status(shown: str, etcd_port: str, vip: str = "") -> dict[str, Any]:
     """Return the state of this host and its clusters. `shown` has UNIT:PACKAGE for each unit, with commas."""
     packages = dict(one.split(":") for one in shown.split(","))
     started = enabled()
-    known = versions(started, packages)
-    answers: dict[str, Any] = {"versions": known, "units": tell(units, started, [*packages])}
-    answers |= {"updates": tell(updates), "restart": tell(restart), "memory_kills": tell(memory_kills)}
-    answers["unconfigured"] = [store for store, file in STORES.items() if not os.path.exists(file)]
-    if os.path.exists(SPREAD):
-        with open(SPREAD, encoding="utf-8") as file:
-            spread = json.load(file)
-        address = spread["address"]
-        answers["valkey"] = {
-            name: tell(valkey, address, ports[0], spread) for name, ports in spread["clusters"].items()
-        }
-        answers["own_valkeys"] = {
-            os.path.basename(file).partition(".")[0]: tell(own_valkey, file, spread) for file in glob.glob(OWN_VALKEYS)
-        }
-    if "patroni" in known:
-        answers["patroni"] = tell(patroni)
-    if "etcd-server" in known:
-        answers["etcd"] = tell(etcd, f"https://127.0.0.1:{etcd_port}")
-    if "rabbitmq-server" in known:
-        answers["rabbitmq"] = tell(rabbitmq)
-    if "prometheus" in known:
-        answers["alerts"] = tell(alerts)
-        answers["counts"] = tell(counts)
-    if os.path.exists(SINGLETONS):
-        answers["singletons"] = tell(singletons)
-    if os.path.exists(PUBLIC_CERTIFICATE):
-        answers["public_certificate"] = tell(public_certificate)
-    answers["holds_vip"] = bool(vip) and vip in run("ip", "-4", "address", "show", "to", vip)
-    return answers
+    with ThreadPoolExecutor(QUESTIONS_AT_ONCE) as pool:
+
+        def ask(*question: object) -> Future[Any]:
+            return pool.submit(tell, *question)
+
+        answers: dict[str, Any] = {"services": ask(services), "units": ask(units, started, [*packages])}
+        answers |= {"updates": ask(updates), "restart": ask(restart), "memory_kills": ask(memory_kills)}
+        answers["versions"] = known = versions(started, packages)
+        answers["unconfigured"] = [store for store, file in STORES.items() if not os.path.exists(file)]
+        if "rabbitmq-server" in known:
+            answers["rabbitmq"] = ask(rabbitmq)
+        if "patroni" in known:
+            answers["patroni"] = ask(patroni)
+        if "etcd-server" in known:
+            answers["etcd"] = ask(etcd, f"https://127.0.0.1:{etcd_port}")
+        if "prometheus" in known:
+            answers |= {"alerts": ask(alerts), "counts": ask(counts)}
+        if os.path.exists(SPREAD):
+            with open(SPREAD, encoding="utf-8") as file:
+                spread = json.load(file)
+            address = spread["address"]
+            answers["valkey"] = {
+                name: ask(valkey, address, ports[0], spread) for name, ports in spread["clusters"].items()
+            }
+            answers["own_valkeys"] = {
+                os.path.basename(one).partition(".")[0]: ask(own_valkey, one, spread) for one in glob.glob(OWN_VALKEYS)
+            }
+        if os.path.exists(SINGLETONS):
+            answers["singletons"] = ask(singletons)
+        if os.path.exists(PUBLIC_CERTIFICATE):
+            answers["public_certificate"] = ask(public_certificate)
+        answers["holds_vip"] = bool(vip) and vip in run("ip", "-4", "address", "show", "to", vip)
+    return {name: _arrived(answer) for name, answer in answers.items()}
+
+
+def _arrived(answer: Any) -> Any:  # noqa: ANN401
+    """Return an answer with the result of each question in it."""
+    if isinstance(answer, dict):
+        return {name: _arrived(one) for name, one in answer.items()}
+    return answer.result() if isinstance(answer, Future) else answer
 
 
 def database(name: str) -> dict[str, int] | None:
@@ -333,12 +404,7 @@ def service(name: str, *needs: str) -> dict[str, Any]:
     listed = json.loads(run("systemctl", "list-units", "--output=json", f"svc-{name}@*"))
     answers: dict[str, Any] = {"replicas": {re.split("[@.]", one["unit"])[1]: one["sub"] for one in listed}}
     answers["memory_kills"] = tell(memory_kills, name)
-    for path in glob.glob(f"/etc/containers/systemd/freehold/svc-{name}@.container"):
-        with open(path, encoding="utf-8") as file:
-            answers["image"] = file.read().partition("\nImage=")[2].split()[0].partition("/")[2]
-    if os.path.exists(f"/etc/freehold/services/{name}/task.json"):
-        with open(f"/etc/freehold/services/{name}/user.json", encoding="utf-8") as file:
-            answers["image"] = json.load(file)["image"]
+    answers["image"] = image(name)
     if glob.glob(f"/etc/systemd/system/svc-{name}.*.timer"):
         answers["schedules"] = tell(lambda: json.loads(run("/usr/local/lib/freehold/replicas/jobs.py", "list", name)))
     volumes = [need.removeprefix("volume:") for need in needs if need.startswith("volume:")]

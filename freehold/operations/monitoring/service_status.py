@@ -6,14 +6,13 @@ import json
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
-from freehold.controller import playbooks
+from freehold.controller import resolved
 from freehold.controller.progress import console
 from freehold.errors import FAILED, NO_ANSWER
 from freehold.model.need import Need
 from freehold.model.needs import own_needs, read_needs
 from freehold.model.section import Place
-from freehold.model.volumes import mounts
-from freehold.operations.monitoring import status
+from freehold.operations.monitoring import status, status_page
 
 
 @dataclass
@@ -35,8 +34,8 @@ def _parts(answers: status.Answers, part: str) -> dict[str, Any]:
     return {host: one[part] for host, one in answers.items() if isinstance(one.get(part), dict)}
 
 
-def _needs(service: dict[str, Any]) -> dict[str, Need]:
-    return read_needs(service["needs"], Place(service["name"]))
+def _needs(service: resolved.Service) -> dict[str, Need]:
+    return read_needs(service.needs, Place(service.name))
 
 
 def _described(needs: dict[str, Need], answers: status.Answers) -> dict[str, str]:
@@ -54,10 +53,6 @@ def _last_run(run: dict[str, Any]) -> str:
     return f"{run['result']} on {run['host']}, started {status.utc(run['due'])}"
 
 
-def _volumes(service: dict[str, Any]) -> list[str]:
-    return list(dict.fromkeys(one.name for one in mounts(service.get("volumes", []))))
-
-
 def _add_volume(found: ServiceStatus, name: str, answers: status.Answers) -> None:
     found.volumes[name] = "unknown"
     for host, one in ((host, part[name]) for host, part in _parts(answers, "volumes").items() if name in part):
@@ -73,10 +68,10 @@ def _add_volume(found: ServiceStatus, name: str, answers: status.Answers) -> Non
         found.problems.append(f"no host reports the current files of its volume {name}")
 
 
-def summarise(service: dict[str, Any], answers: status.Answers) -> ServiceStatus:
-    """Return the status that follows from an entry of `topology_services` and the answers of the hosts."""
+def summarise(service: resolved.Service, answers: status.Answers) -> ServiceStatus:
+    """Return the status that follows from the inventory and the answers of the hosts."""
     found = ServiceStatus(
-        service["name"],
+        service.name,
         images=sorted({one["image"] for one in answers.values() if one.get("image")}),
         replicas={host: units for host, units in _parts(answers, "replicas").items() if units},
         needs=_described(_needs(service), answers),
@@ -89,13 +84,13 @@ def summarise(service: dict[str, Any], answers: status.Answers) -> ServiceStatus
         for number, state in units.items()
         if state != "running"
     ]
-    if not found.replicas and (service["replicas"] or service["scaling"]):
+    if not found.replicas and (service.replicas or service.is_scaled):
         found.problems.append("no replica runs")
     found.problems += [f"its {kind} does not answer" for kind, text in found.needs.items() if not text]
-    for name in _volumes(service):
+    for name in service.volumes:
         _add_volume(found, name, answers)
     runs: dict[str, Any] = next(iter(_parts(answers, "schedules").values()), {})
-    for name in (one["name"] for one in service.get("schedules", [])):
+    for name in service.schedules:
         found.schedules[name] = _last_run(runs[name]) if name in runs else "unknown"
         if name not in runs:
             found.problems.append(f"no host reports its schedule {name}")
@@ -106,18 +101,19 @@ def summarise(service: dict[str, Any], answers: status.Answers) -> ServiceStatus
 
 def show(inventory: str, name: str, *, as_json: bool) -> int:
     """Print the status of a service and return the exit status."""
-    service = playbooks.service(inventory, name)
+    service = resolved.service(inventory, name)
     own = {kind: need.name for kind, need in own_needs(_needs(service)).items()}
-    asked = [*own.items(), *(("volume", one) for one in _volumes(service))]
-    answers = status.ask(inventory, "service", name, *map(":".join, asked))
+    asked = [*own.items(), *(("volume", one) for one in service.volumes)]
+    answers = status.ask(resolved.platform(inventory), "service", name, *map(":".join, asked))
     found = summarise(service, answers)
     if as_json:
         print(json.dumps({"healthy": not found.problems, **asdict(found)}, indent=2))
     else:
+        status_page.print_wrong(found.problems, found.memory_kills)
         running = {host: sum(state == "running" for state in units.values()) for host, units in found.replicas.items()}
         lines = {
             "image": ", ".join(found.images),
-            "runners" if service["task"] else "replicas": ", ".join(
+            "runners" if service.is_task else "replicas": ", ".join(
                 f"{count} on {host}" for host, count in running.items()
             ),
             **found.needs,
@@ -128,9 +124,6 @@ def show(inventory: str, name: str, *, as_json: bool) -> int:
             console.print(f"volume    {volume}: {text}")
         for schedule, text in found.schedules.items():
             console.print(f"schedule  {schedule}: {text}")
-        status.print_memory_kills(found.memory_kills)
-        for problem in found.problems:
-            console.print(f"wrong: {problem}")
     if all(one.get("problem") for one in answers.values()):
         return NO_ANSWER
     return FAILED if found.problems else 0

@@ -3,25 +3,23 @@
 from __future__ import annotations
 
 import json
-import shlex
 import time
-from collections.abc import Iterator
-from dataclasses import asdict, dataclass, field
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
 from pathlib import Path
+from subprocess import CompletedProcess
 from typing import Any
 
-from rich.table import Table
-
 from freehold import files
-from freehold.controller import playbooks
-from freehold.controller.progress import console
+from freehold.controller import inventory_cache, resolved, ssh
+from freehold.controller.inventory_cache import Part, Variables
+from freehold.controller.playbooks import InventoryError
 from freehold.errors import FAILED, NO_ANSWER
 from freehold.model import components
 from freehold.operations.backup import recovery_sheet
 
 PROBE = Path(__file__).with_name("probe.py")
 SHOWN_UNITS = ",".join(f"{unit.name}:{unit.package}" for unit in components.UNITS if unit.is_shown)
-NO_RECEIVERS = "nobody: alertmanager_receivers is empty, see docs/how-to/alerts.md"
 SWITCH = "alertmanager_dead_mans_switch_url"
 NO_SWITCH = "none: nobody notices if the alerts fail. Set alertmanager_dead_mans_switch_url, see docs/how-to/alerts.md"
 RUNNING = {"running", "listening", "exited", "reloading"}
@@ -30,10 +28,8 @@ HEARTBEAT = "DeadMansSwitch"
 # The version of each package that Freehold's patches are written for.
 PATCHED = {"patroni": "4.0.7", "rabbitmq-server": "4.0.5"}
 PATCHES_PAGE = "docs/reference/upstream-patches.md"
-VARIABLES = (
-    *("address", "zone", "group_names", "topology_vip", "topology_ports", "alertmanager_receivers", SWITCH),
-    *recovery_sheet.VARIABLES,
-)
+STORES = ("rabbitmq", "valkey")
+PROBE_SECONDS = 120
 
 Answers = dict[str, dict[str, Any]]
 
@@ -49,6 +45,18 @@ class Host:
     versions: dict[str, str]
     units: dict[str, str]
     updates: str
+
+
+@dataclass
+class Service:
+    """A service, job or task. `cpus` and `memory_mb` are what all its running `replicas` use together."""
+
+    kind: str
+    addresses: list[str]
+    images: list[str]
+    replicas: int
+    cpus: float
+    memory_mb: int
 
 
 @dataclass
@@ -75,6 +83,7 @@ class Status:
     inventory: str
     hosts: dict[str, Host]
     vip: str
+    services: dict[str, Service] = field(default_factory=dict)
     vip_hosts: list[str] = field(default_factory=list)
     leaders: dict[str, list[str]] = field(default_factory=dict)
     valkeys: dict[str, list[str]] = field(default_factory=dict)
@@ -101,51 +110,70 @@ class Status:
         return FAILED if self.problems else 0
 
 
-def show(inventory: str, *, as_json: bool = False) -> int:
-    """Print the status of an inventory's hosts and return the exit status."""
-    status = read(inventory, playbooks.variables(inventory, "all", *VARIABLES))
-    if as_json:
-        print(json.dumps({"healthy": not status.problems, **asdict(status)}, indent=2))
-    else:
-        _print(status)
-    return status.exit_status
+def _settings(hosts: Variables) -> dict[str, Any]:
+    """Return the fields of Status that the inventory alone decides."""
+    first = next(iter(hosts.values()))
+    return {
+        "alert_receivers": [str(receiver["name"]) for receiver in first["alertmanager_receivers"] or []],
+        "has_dead_mans_switch": any(one.get(SWITCH) for one in hosts.values()),
+        "backups": recovery_sheet.gap(first) or "at two places",
+    }
 
 
-def read(inventory: str, variables: Answers) -> Status:
-    """Return what the hosts of an inventory report. `variables` has their `VARIABLES`."""
-    first = next(iter(variables.values()))
-    words = (SHOWN_UNITS, str(first["topology_ports"]["etcd_client"]), first["topology_vip"])
-    status = summarise(inventory, variables, ask(inventory, "status", *filter(None, words)))
-    if status.idle_stores:
-        found = playbooks.first(inventory, "app[0]", "topology_unused_stores")
-        needed = set(status.idle_stores) - {store["name"] for store in found["topology_unused_stores"]}
-        status.problems += [f"{store} is needed, but not started. Run a converge." for store in sorted(needed)]
+SETTINGS = Part("status", ("alertmanager_receivers", SWITCH, *recovery_sheet.VARIABLES), _settings)
+UNUSED_STORES = Part(
+    "unused-stores",
+    ("unused",),
+    lambda hosts: [store["name"] for one in hosts.values() for store in one["unused"]],
+    given={"unused": f"{{{{ topology_unused_stores if {resolved.IS_FIRST_APP_HOST} else [] }}}}"},
+    has_services=True,
+)
+
+
+def read(inventory: str) -> Status:
+    """Return what the hosts of an inventory report."""
+    try:
+        # All parts at once, because one playbook evaluates those that are outdated.
+        settings, unused, *_ = inventory_cache.read(
+            inventory, SETTINGS, UNUSED_STORES, resolved.SERVICES, resolved.PLATFORM
+        )
+        services, problems = resolved.services(inventory), []
+    except InventoryError as error:
+        # A mistake in the entry of one service must not hide the state of the platform.
+        settings, _ = inventory_cache.read(inventory, SETTINGS, resolved.PLATFORM)
+        services, unused, problems = {}, STORES, [f"the services cannot be read: {error}"]
+    platform = resolved.platform(inventory)
+    words = (SHOWN_UNITS, str(platform.ports["etcd_client"]), platform.vip)
+    answers = ask(platform, "status", *filter(None, words))
+    status = summarise(inventory, platform, answers, settings)
+    status.services = {name: _service(service, answers) for name, service in services.items()}
+    needed = [store for store in status.idle_stores if store not in unused]
+    status.problems += problems + [f"{store} is needed, but not started. Run a converge." for store in needed]
     return status
 
 
-def ask(inventory: str, *words: str) -> Answers:
+def ask(platform: resolved.Platform, *words: str) -> Answers:
     """Return what the probe answers on each host, or the `problem` why it does not."""
-    probe = f"{shlex.join([str(PROBE), *words])} executable=python3"
-    said = playbooks.ask(inventory, "all", "ansible.builtin.script", probe)
-    return {host: _answer(answer) for host, answer in said.items()}
+    remote, probe = ssh.as_root("python3", "-I", "-", *words), PROBE.read_text(encoding="utf-8")
+    said = ssh.ask_all(platform.log_ins(), remote, probe, seconds=PROBE_SECONDS)
+    return {host: _answer(done) for host, done in said.items()}
 
 
-def summarise(inventory: str, variables: Answers, answers: Answers) -> Status:
-    """Return the status that follows from the variables of the hosts and their answers."""
-    first = next(iter(variables.values()))
+def summarise(inventory: str, platform: resolved.Platform, answers: Answers, settings: Mapping[str, Any]) -> Status:
+    """Return the status that follows from the answers of the hosts. `settings` are the facts of SETTINGS."""
     status = Status(
         inventory,
-        hosts={host: _host(known, answers.get(host, {})) for host, known in variables.items()},
-        vip=first["topology_vip"],
+        hosts={host: _host(known, answers.get(host, {})) for host, known in platform.hosts.items()},
+        vip=platform.vip,
         vip_hosts=[host for host, answer in answers.items() if answer.get("holds_vip")],
         replicas=_counts(answers, "service", "freehold_replicas_ready", "freehold_replicas"),
         tiers=_counts(answers, "tier", "freehold:hosts_present", "freehold_hosts"),
-        alert_receivers=[str(receiver["name"]) for receiver in first["alertmanager_receivers"] or []],
-        has_dead_mans_switch=any(one.get(SWITCH) for one in variables.values()),
-        backups=recovery_sheet.gap(first) or "at two places",
         memory_kills=memory_kills(answers),
-        skipped=_skipped(first["topology_state_dir"]),
+        skipped=_skipped(platform.state_dir),
+        **settings,
     )
+    # First, because they explain most of the others.
+    status.problems += [f"{host}: {answer['problem']}" for host, answer in answers.items() if answer.get("problem")]
     if status.vip:
         status.problems += _unless_one(f"virtual IP {status.vip}", status.vip_hosts)
     _add_idle_stores(status, answers)
@@ -156,7 +184,6 @@ def summarise(inventory: str, variables: Answers, answers: Answers) -> Status:
     _add_restarts(status, answers)
     _add_patches(status)
     _add_public_certificates(status, answers)
-    status.problems += [f"{host}: {answer['problem']}" for host, answer in answers.items() if answer.get("problem")]
     status.problems += [
         f"{name}: {unit} is {state}"
         for name, host in status.hosts.items()
@@ -185,31 +212,36 @@ def utc(moment: float) -> str:
     return time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(moment))
 
 
-def print_memory_kills(lines: list[str]) -> None:
-    """Print the result of memory_kills, and what helps."""
-    for line in lines:
-        console.print(f"killed for memory: {line}")
-    if lines:
-        console.print("Raise `memory_mb` of the service, or of the host. See docs/reference/memory.md")
-
-
-def _answer(answer: dict[str, Any]) -> dict[str, Any]:
+def _answer(done: CompletedProcess[str]) -> dict[str, Any]:
     """Return what a host reported, or the problem why it did not."""
-    if answer.get("unreachable"):
-        return {"problem": "does not answer over SSH"}
-    if answer.get("rc", 1):
-        return {"problem": str(answer.get("stderr") or answer.get("msg", "")).strip().rpartition("\n")[2]}
-    read: dict[str, Any] = json.loads(answer["stdout"])
+    if done.returncode:
+        return {"problem": ssh.last_words(done)}
+    # The login's shell may print a greeting first.
+    read: dict[str, Any] = json.loads(done.stdout.splitlines()[-1])
     return read
 
 
-def _host(variables: dict[str, Any], answer: dict[str, Any]) -> Host:
+def _service(service: resolved.Service, answers: Answers) -> Service:
+    found = [reported[service.name] for reported in _each(answers, "services") if service.name in reported]
+    # A host on which a singleton stands by also has an image.
+    running = [one for one in found if one["running"]]
+    return Service(
+        kind="job" if service.is_job else "task" if service.is_task else "service",
+        addresses=service.addresses,
+        images=sorted({one["image"] for one in running or found} - {""}),
+        replicas=sum(one["running"] for one in running),
+        cpus=round(sum(one["cpus"] for one in running), 2),
+        memory_mb=round(sum(one["bytes"] for one in running) / 2**20),
+    )
+
+
+def _host(known: resolved.Host, answer: dict[str, Any]) -> Host:
     units = answer.get("units", {})
     return Host(
-        zone=str(variables["zone"]),
-        address=str(variables["address"]),
+        zone=known.zone,
+        address=known.address,
         up=bool(answer) and not answer.get("problem"),
-        groups=variables["group_names"],
+        groups=known.groups,
         versions=dict(sorted(answer.get("versions", {}).items())),
         units=units if isinstance(units, dict) else {"units": units},
         updates=answer.get("updates", ""),
@@ -218,7 +250,7 @@ def _host(variables: dict[str, Any], answer: dict[str, Any]) -> Host:
 
 def _add_idle_stores(status: Status, answers: Answers) -> None:
     """Add the stores that were started on none of their hosts. An image may have their packages all the same."""
-    for store in ("rabbitmq", "valkey"):
+    for store in STORES:
         hosts = {name: host for name, host in status.hosts.items() if store in host.groups and host.up}
         if hosts and all(store in answers[name].get("unconfigured", []) for name in hosts):
             status.idle_stores.append(store)
@@ -375,49 +407,3 @@ def _unless_one(what: str, found: list[str]) -> list[str]:
 def _skipped(state: str) -> dict[str, str]:
     """Return what an environment runs without, and why; nothing if its folder or the list is not on this machine."""
     return files.read_json(Path(state, "artifacts", "skipped.json")) if state else {}
-
-
-def _print(status: Status) -> None:
-    console.print(_table(status))
-    data_hosts = sum("postgres" in host.groups for host in status.hosts.values())
-    leaders = {name: ", ".join(hosts) or "none" for name, hosts in status.leaders.items()}
-    lines = {
-        "virtual IP": status.vip and f"{status.vip} on {', '.join(status.vip_hosts) or 'no host'}",
-        "PostgreSQL primary": leaders["postgresql"],
-        "etcd leader": leaders["etcd"],
-        "Valkey sessions": leaders["valkey_sessions"],
-        "Valkey cache": leaders["valkey_cache"],
-        **{f"Valkey of {name}": ", ".join(hosts) or "none" for name, hosts in status.valkeys.items()},
-        "RabbitMQ queues": ", ".join(sorted(f"{queue} {host}" for queue, host in status.queues.items())) or "none",
-        "not started": ", ".join(status.idle_stores),
-        "replicas by load": ", ".join(f"{name} {count}" for name, count in status.replicas.items()),
-        "singletons": ", ".join(f"{name} {'+'.join(hosts) or 'nowhere'}" for name, hosts in status.singletons.items()),
-        "hosts by load": ", ".join(f"{name} {count}" for name, count in status.tiers.items()),
-        "alerts that fire": "unknown" if status.alerts is None else ", ".join(status.alerts) or "none",
-        "alert receivers": ", ".join(status.alert_receivers) or NO_RECEIVERS,
-        "dead man's switch": "set" if status.has_dead_mans_switch else NO_SWITCH,
-        "backups": status.backups,
-        "failover": "none: all data is on one host" if data_hosts == 1 else "",
-        "packages to update": ", ".join(f"{name} {host.updates}" for name, host in status.hosts.items() if host.updates)
-        or "none",
-        "hosts to restart": "; ".join(f"{name}: {', '.join(why)}" for name, why in status.restarts.items()),
-        "patches": f"{'; '.join(status.patches)}. See {PATCHES_PAGE}" if status.patches else "",
-    }
-    for name, text in lines.items():
-        if text:
-            console.print(f"{name:<22} {text}")
-    print_memory_kills(status.memory_kills)
-    for name, reason in status.skipped.items():
-        console.print(f"skipped: {name}: {reason}")
-    for problem in status.problems:
-        console.print(f"wrong: {problem}")
-
-
-def _table(status: Status) -> Table:
-    table = Table(box=None, pad_edge=False, header_style="")
-    for column in ("host", "zone", "address", "state", "groups", "versions"):
-        table.add_column(column, overflow="fold")
-    for name, host in status.hosts.items():
-        versions = ", ".join(f"{part} {version}" for part, version in host.versions.items())
-        table.add_row(name, host.zone, host.address, "up" if host.up else "down", " ".join(host.groups), versions)
-    return table

@@ -8,7 +8,7 @@ import shlex
 import sys
 from typing import NoReturn
 
-from freehold.controller import playbooks, ssh
+from freehold.controller import resolved, ssh
 from freehold.controller.progress import notes
 from freehold.errors import NoAnswerError, UserError, WrongValueError
 
@@ -16,17 +16,20 @@ JOBS = "/usr/local/lib/freehold/replicas/jobs.py"
 ANY_SHELL = ("sh", "-c", "command -v bash >/dev/null && exec bash || exec sh")
 
 
-def _log_ins(inventory: str, host: str) -> dict[str, list[str]]:
-    """Return the commands that log in to a host that the user named."""
-    try:
-        return playbooks.log_ins(inventory, host)
-    except playbooks.NoHostError as error:
-        raise WrongValueError("host", f"must be a host of inventories/{inventory} (it is {host})") from error
+def _hosts(inventory: str, name: str) -> dict[str, list[str]]:
+    """Return the log-in for the host or the group that the user named, or for the app hosts.
+
+    It is not shared, so a session outlasts a short break of the network.
+    """
+    platform = resolved.platform(inventory)
+    if not (hosts := platform.group(name or "app")):
+        raise WrongValueError("host", f"must be a host of inventories/{inventory} (it is {name})")
+    return {host: platform.hosts[host].log_in for host in hosts}
 
 
 def log_in(inventory: str, host: str, command: tuple[str, ...]) -> NoReturn:
     """Replace this process by ssh. Like ssh, pass the words of a command to the host's shell as they are."""
-    found = _log_ins(inventory, host)
+    found = _hosts(inventory, host)
     if host not in found:
         raise WrongValueError("host", f"must be one host, not a group: {', '.join(found)} (it is {host})")
     os.execvp("ssh", [*found[host], *command])  # noqa: S606
@@ -48,8 +51,8 @@ def shell(inventory: str, service: str, host: str, words: tuple[str, ...]) -> in
         NoAnswerError: no host answers.
     """
     command, running, answered = _command(words) or ANY_SHELL, set[str](), False
-    for login in (_log_ins(inventory, host) if host else playbooks.log_ins(inventory, "app")).values():
-        listed = ssh.ask(login, "sudo podman ps --format '{{.Names}}'")
+    for login in _hosts(inventory, host).values():
+        listed = ssh.ask(ssh.shared(login), "sudo podman ps --format '{{.Names}}'")
         answered |= listed.returncode != ssh.NOT_REACHED
         replicas = {found[1]: found[0] for found in re.finditer(r"^(\S+)-[1-9]$", listed.stdout, re.MULTILINE)}
         if service in replicas:
@@ -69,15 +72,13 @@ def run(inventory: str, service: str, words: tuple[str, ...], schedule: str) -> 
         UserError: no host can run it.
     """
     job = ["now", service, schedule] if schedule else ["run", service, *(_command(words) or ANY_SHELL)]
-    hosts = playbooks.variables(inventory, "app", "topology_services", "group_names", *ssh.VARIABLES)
-    group, answered = playbooks.pick(next(iter(hosts.values()))["topology_services"], service)["hosts"], False
+    group, answered = resolved.service(inventory, service).hosts, False
+    platform = resolved.platform(inventory)
     file = shlex.quote(f"/etc/freehold/services/{service}/owner.json")
     is_ready = f"sudo test -e {file} -a ! -e /var/lib/freehold/update-unfinished"
-    for login in ssh.log_ins(
-        {host: one for host, one in hosts.items() if group in (*one["group_names"], "all")}
-    ).values():
+    for login in (platform.hosts[host].log_in for host in platform.group(group) if host in platform.group("app")):
         # A command whose connection breaks may have done its work, so it is never tried on a second host.
-        if not (status := ssh.ask(login, is_ready).returncode):
+        if not (status := ssh.ask(ssh.shared(login), is_ready).returncode):
             is_person = sys.stdin.isatty() and sys.stdout.isatty()
             return ssh.attach(login, shlex.join(["sudo", JOBS, *job]), terminal=is_person)
         answered |= status != ssh.NOT_REACHED
@@ -92,8 +93,7 @@ def in_container(inventory: str, host: str, container: str, program: str, words:
     Raises NoAnswerError where no host answers.
     """
     command = shlex.join([container, program, *_command(words)])
-    commands = _log_ins(inventory, host) if host else playbooks.log_ins(inventory, "app")
-    for name, login in commands.items():
+    for name, login in _hosts(inventory, host).items():
         status = ssh.attach(login, f"sudo podman exec --interactive {command}")
         if status != ssh.NOT_REACHED:
             return status

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import json
 import os
+import subprocess
 from pathlib import Path
-from typing import Any
 
 import pytest
 
 from freehold import paths
-from freehold.controller import playbooks
-from freehold.operations.monitoring import logs, service_status
+from freehold.controller import ssh
+from freehold.operations.monitoring import logs, service_status, status
 from freehold.operations.services import databases, remote
 from tests.static.inventory.conftest import PREFIX, Inventory
 
@@ -53,12 +53,12 @@ def test_commands_reach_the_service(inventory: Inventory, tmp_path: Path) -> Non
 def test_the_status_of_a_service_has_each_need(
     inventory: Inventory, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    def ask(_inventory: str, _hosts: str, _module: str, command: str) -> dict[str, Any]:
+    def ask(_log_in: object, command: str, *_: object, **__: object) -> subprocess.CompletedProcess[str]:
         assert "service blog postgres:blog" in command
         answer = {"replicas": {"1": "running"}, "postgres": {"mb": 8, "connections": 2}}
-        return {"app1": {"rc": 0, "stdout": json.dumps(answer)}}
+        return subprocess.CompletedProcess([], 0, json.dumps(answer if f"{PREFIX}.65" in str(_log_in) else {}))
 
-    monkeypatch.setattr(playbooks, "ask", ask)
+    monkeypatch.setattr(ssh, "ask", ask)
     assert service_status.show(written(inventory), "blog", as_json=True) == 0
     assert json.loads(capsys.readouterr().out)["needs"] == {
         "postgres": "database blog on app1, 8 MB, 2 connections",
@@ -70,5 +70,21 @@ def test_the_status_of_a_service_has_each_need(
 def test_logs_work_with_the_ports_of_the_first_release(inventory: Inventory, monkeypatch: pytest.MonkeyPatch) -> None:
     """An inventory that has copied `topology_ports` from there has no port for VictoriaLogs."""
     inventory.everywhere |= {"topology_ports": {"etcd_client": 2379}, "topology_loki_hosts": []}
-    monkeypatch.setattr(playbooks, "ask", lambda *_: {"app1": {"stdout_lines": ["12:00 app1 blog: hello"]}})
-    assert logs.find(written(inventory), logs.Wanted("blog", "", "1d", "", 10)) == [("12:00", "app1", "blog: hello")]
+    answer = subprocess.CompletedProcess([], 0, json.dumps({"now": 9, "lines": [[1, "blog: hello"]]}))
+    monkeypatch.setattr(ssh, "ask", lambda *_, **__: answer)
+    found = logs.find(written(inventory), logs.Wanted("blog", "app1", "1d", "", 10))
+    assert found == [("1970-01-01T00:00:00.000001+00:00", "app1", "blog: hello")]
+
+
+def test_status_has_the_services_and_outlasts_a_wrong_entry(
+    inventory: Inventory, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    replica = {"image": "blog@sha256:1", "running": 1, "cpus": 0.1, "bytes": 2**20}
+    answers = {"app1": replica, "app2": replica, "edge1": replica | {"image": "blog@sha256:0", "running": 0}}
+    monkeypatch.setattr(status, "ask", lambda *_: {host: {"services": {"blog": one}} for host, one in answers.items()})
+    blog = status.Service("service", [], ["blog@sha256:1"], 2, 0.2, 2)
+    assert status.read(written(inventory)).services["blog"] == blog
+    inventory.everywhere["services"][0]["port"] = "{{ no_such_variable }}"
+    found = status.read(written(inventory))
+    assert (found.services, found.hosts["app1"].up) == ({}, True)
+    assert "no_such_variable" in found.problems[-1]

@@ -6,6 +6,7 @@ import json
 import re
 import shlex
 import subprocess
+import sys
 import time
 
 import pytest
@@ -59,6 +60,9 @@ def test_status_names_every_host_and_who_leads_and_what_is_left_out(site: Site) 
     assert REPLICAS.search(shown), shown
     hosts = len(site.groups["app"])
     assert re.search(rf"\nhosts by load +app {hosts} of {hosts} \({hosts} to {hosts + 2}\)\n", shown), shown
+    assert re.search(rf"\norders-api +{site.url} +[0-9a-f]{{12}} +[2-6] +\d+% +[1-9]\d+ MB\n", shown), shown
+    assert max(map(len, shown.splitlines())) <= 100
+    assert "etcd-server 3." in freehold("status", "--versions")
     left_out = [line.startswith("skipped: grafana: ") for line in shown.splitlines() if "grafana:" in line]
     assert left_out == ([] if grafana_given(site) else [True])
 
@@ -73,6 +77,25 @@ def test_logs_are_found_by_text_and_host(site: Site) -> None:
     assert freehold("logs", "--text", text, "--since", "1h").count(text) == 2
     shown = freehold("logs", "--text", text, "--host", second)
     assert (shown.count(text), second in shown, first in shown) == (1, True, False)
+
+
+def test_logs_are_followed_on_all_hosts(site: Site) -> None:
+    """Also of a unit that starts later. Nothing stays behind on the hosts."""
+    hosts, unit = site.groups["data"][:2], f"followed-{time.time_ns() % 9973}"
+    site.ask(hosts[0], f"sudo systemd-run --quiet --wait --unit={unit}-a sh -c 'echo said before; sleep 1'")
+    words = ["logs", f"--inventory={site.inventory}", "--follow", unit, "--text=said"]
+    command = ["timeout", "60", sys.executable, "-m", "freehold", *words]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, cwd=ROOT) as following:
+        assert following.stdout
+        lines = (line.split()[1:] for line in following.stdout if "Start" not in line)
+        try:
+            assert next(lines) == [hosts[0], f"{unit}-a:", "said", "before"]
+            for host in hosts:
+                site.ask(host, f"sudo systemd-run --quiet --wait --unit={unit}-b sh -c 'echo said later; sleep 1'")
+                assert next(lines) == [host, f"{unit}-b:", "said", "later"]
+        finally:
+            following.terminate()
+    site.ask(hosts[0], "timeout 20 sh -c 'while pgrep -f \"[-]-follow --no-tail\"; do sleep 1; done'")
 
 
 def test_logs_come_from_every_host_that_has_the_unit(site: Site) -> None:

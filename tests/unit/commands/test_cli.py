@@ -10,6 +10,7 @@ import shlex
 import subprocess
 import sys
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -21,11 +22,14 @@ from freehold.commands.lab import lab
 from freehold.controller.hints import MAKE, hint
 from freehold.controller.progress import CommandError, Phase
 from freehold.errors import FAILED, WrongValueError
+from freehold.model.components import PORTS
 from freehold.operations.deploys import history
+from freehold_agent.etcd import encode
+from freehold_agent.services.record import PREFIX
 from tests import ROOT
 
 COMMANDS = [command for command in cli.freehold.commands.values() if isinstance(command, Command)]
-LOGS = {"inventory": "lab", "service": "", "host": "", "since": "1d", "text": "", "lines": 100}
+LOGS = {"follow": False, "inventory": "lab", "service": "", "host": "", "since": "1d", "text": "", "lines": 100}
 COST = {"inventory": "lab", "requests": 500, "orders": 0.1, "answer_kb": 1}
 # Lines that the first release accepts, with what they mean to it.
 FIRST_RELEASE: dict[str, dict[str, Any]] = {
@@ -214,11 +218,18 @@ RECORD = {
 }
 
 
+@pytest.mark.parametrize("status", [0, history.NO_LOGIN])
 def test_history_is_read_by_people_and_programs(
-    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+    status: int, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """From what the playbook found on the first host that answers."""
-    answers = {"app1": {"unreachable": True}, "app2": RECORD}
+    """From the keys that etcdctl lists. Only hosts without a password for etcd need the playbook."""
+    keys = {f"{name}/image": image for name, image in RECORD["images"].items()} | {"shop/declared": "shop:1"}
+    keys |= {f"shop/history/{one['at']}": json.dumps(one) for one in RECORD["histories"]["shop"]}
+    pairs = [{"key": encode(f"{PREFIX}{key}")} | ({"value": encode(one)} if one else {}) for key, one in keys.items()]
+    listed = subprocess.CompletedProcess([], status, json.dumps({"kvs": pairs}))
+    monkeypatch.setattr(history.resolved, "platform", lambda _: SimpleNamespace(ports=PORTS, log_ins=str))
+    monkeypatch.setattr(history.ssh, "ask_any", lambda *_: {"data1": listed})
+    answers = {"app1": {"unreachable": True}, "app2": RECORD} if status else {}
     monkeypatch.setattr("freehold.controller.playbooks.answers", lambda *_: answers)
     history.show("lab", "shop", as_json=True)
     shop = json.loads(capsys.readouterr().out)["shop"]

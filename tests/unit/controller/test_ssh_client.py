@@ -6,11 +6,12 @@ import os
 import socket
 import subprocess
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from freehold import paths
-from freehold.controller import audit, playbooks, ssh, tunnel
+from freehold.controller import audit, playbooks, resolved, ssh, tunnel
 from freehold.controller.progress import Phase
 from freehold.errors import NoAnswerError
 from freehold.operations.edge import edge_hosts
@@ -60,6 +61,11 @@ def test_a_host_that_is_too_slow_is_not_reached(program: str) -> None:
     assert ssh.ask([program, "slow"], "true", seconds=0.2).returncode == ssh.NOT_REACHED
 
 
+def test_one_answer_is_enough_if_other_hosts_hang_or_fail(program: str) -> None:
+    said = ssh.ask_any({name: [program, name] for name in ("slow", "dead", "a")}, "sleep 0.3; echo $HOST", grace=0.1)
+    assert {host: (done.returncode, done.stdout) for host, done in said.items()} == {"dead": (255, ""), "a": (0, "a\n")}
+
+
 def test_only_the_first_host_that_answers_records_an_event(
     program: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -74,7 +80,8 @@ def test_only_the_first_host_that_answers_records_an_event(
 
 
 def test_a_dead_edge_host_fails_only_commands_that_need_all(program: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(playbooks, "log_ins", lambda *_: {name: [program, name] for name in ("dead", "a")})
+    log_ins = {name: [program, name] for name in ("dead", "a")}
+    monkeypatch.setattr(resolved, "platform", lambda _: SimpleNamespace(log_ins=lambda _: log_ins))
     assert edge_hosts.run("lab", "echo $HOST") == {"a": "a\n"}
     with pytest.raises(NoAnswerError, match="failed on dead"):
         edge_hosts.run("lab", "true", everywhere=True)

@@ -5,17 +5,19 @@ from __future__ import annotations
 import json
 import re
 import subprocess
+from dataclasses import replace
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 import yaml
 
 from freehold import paths
-from freehold.controller import playbooks, prerequisites
+from freehold.controller import prerequisites, resolved
 from freehold.controller.progress import phase
 from freehold.dev import checks
-from freehold.operations.monitoring import probe, status
+from freehold.operations.monitoring import probe, status, status_page
 
 # By series; hosts report what is theirs, and both autoscalers the same.
 SEEN = {
@@ -72,17 +74,18 @@ def test_prometheus_answers_with_every_number(tmp_path: Path) -> None:
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-HOSTS = {
-    name: {
-        "address": address,
-        "zone": "a",
-        "group_names": ["rabbitmq", "valkey"] if name == "data1" else [],
-        "topology_vip": "192.0.2.1",
-        "topology_state_dir": "",
-        "alertmanager_receivers": [{"name": "mail"}],
-    }
-    for name, address in (("ops1", "192.0.2.11"), ("data1", "192.0.2.12"))
-}
+HOSTS = resolved.Platform(
+    hosts={
+        "ops1": resolved.Host("192.0.2.11", "a", [], ["ssh", "ops1"]),
+        "data1": resolved.Host("192.0.2.12", "a", ["rabbitmq", "valkey"], ["ssh", "data1"]),
+    },
+    ports={"etcd_client": 2379},
+    vip="192.0.2.1",
+    url="https://192.0.2.1",
+    domain="freehold.internal",
+    log_hosts=[],
+    state_dir="",
+)
 # What probe.py prints on two healthy hosts.
 ANSWERS = {
     "ops1": {
@@ -108,13 +111,64 @@ ANSWERS = {
 }
 
 
+def summarise(answers: status.Answers, platform: resolved.Platform = HOSTS) -> status.Status:
+    return status.summarise("lab", platform, answers, {"alert_receivers": ["mail"]})
+
+
+def test_the_page_leads_with_what_is_wrong_and_fits_100_columns(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    found = summarise(ANSWERS | {"data1": ANSWERS["data1"] | {"units": {"etcd": "failed " * 30}}})
+    image = f"blog@sha256:{'0123456789abcdef' * 4}"
+    found.services = {
+        "blog": status.Service("service", ["https://blog.example.com"], [image], 3, 0.25, 300),
+        "migrate": status.Service("job", [], ["registry.example.com:5000/blog:v2"], 0, 0, 0),
+    }
+    monkeypatch.setattr(status, "read", lambda _: found)
+    assert status_page.show("lab") == 1
+    shown = capsys.readouterr().out
+    assert shown.startswith("wrong: data1: etcd is failed")
+    assert "\nblog     https://blog.example.com  0123456789ab  3         25%  300 MB\n" in shown
+    assert "\nmigrate  -                         v2            job       -    -\n" in shown
+    assert "\nvirtual IP             192.0.2.1 on ops1\n" in shown
+    assert "3.5.16" not in shown
+    found.services["n" * 40] = status.Service("service", [f"https://{'long.' * 20}com"], [image] * 3, 1, 12, 10**5)
+    status_page.show("lab", versions=True)
+    shown = capsys.readouterr().out
+    assert "etcd-server 3.5.16" in shown
+    assert max(map(len, shown.splitlines())) <= 100
+
+
+def test_the_probe_adds_up_the_running_replicas(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Without the cached files that the kernel can drop. blog-web is another service than blog."""
+    units = {"blog@1": "running", "blog@2": "running", "blog@3": "auto-restart", "blog-web@1": "running"}
+    for unit in units:
+        (tmp_path / "services" / unit.partition("@")[0]).mkdir(parents=True, exist_ok=True)
+        (tmp_path / unit).mkdir()
+        for name, text in {"memory.current": "900", "memory.stat": "active_file 1\ninactive_file 200"}.items():
+            (tmp_path / unit / name).write_text(text)
+    (tmp_path / "svc-blog@.container").write_text("[Container]\nImage=registry:5443/blog@sha256:1\n")
+    shown = [f"Id=svc-{unit}.service\nSubState={state}\nControlGroup=/{unit}" for unit, state in units.items()]
+    monkeypatch.setattr(probe, "run", lambda *_: "\n\n".join(shown))
+    for name, folder in {"CGROUPS": tmp_path, "QUADLETS": tmp_path, "SERVICES": tmp_path / "services"}.items():
+        monkeypatch.setattr(probe, name, str(folder))
+    clock = iter([10.0, 12.0])
+    spend = (tmp_path / "blog@1/cpu.stat").write_text
+    monkeypatch.setattr(
+        probe, "time", SimpleNamespace(monotonic=clock.__next__, sleep=lambda _: spend("usage_usec 500000"))
+    )
+    assert probe.services() == {
+        "blog": {"image": "blog@sha256:1", "running": 2, "cpus": 0.25, "bytes": 1400},
+        "blog-web": {"image": "", "running": 1, "cpus": 0, "bytes": 700},
+    }
+
+
 def test_programs_get_what_the_reference_promises(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """`status --json` prints each key of its table, and no other."""
-    monkeypatch.setattr(status, "read", lambda inventory, hosts: status.summarise(inventory, hosts, ANSWERS))
-    monkeypatch.setattr(playbooks, "variables", lambda *_: HOSTS)
-    assert status.show("lab", as_json=True) == 0
+    monkeypatch.setattr(status, "read", lambda _: summarise(ANSWERS))
+    assert status_page.show("lab", as_json=True) == 0
     printed = json.loads(capsys.readouterr().out)
     page = (paths.HOME / "docs/reference/commands.md").read_text(encoding="utf-8")
     table = page.partition("`freehold status --json` prints:")[2].partition("`freehold history --json`")[0]
@@ -126,7 +180,7 @@ def test_programs_get_what_the_reference_promises(
 
 def test_status_shows_how_many_there_are_of_how_many() -> None:
     """For each service and tier that follows the load, with its bounds."""
-    found = status.summarise("lab", HOSTS, ANSWERS)
+    found = summarise(ANSWERS)
     assert {name: str(count) for name, count in (found.replicas | found.tiers).items()} == {
         "mails": "2 of 2 (1 to 9)",
         "shop": "4 of 5 (2 to 6)",
@@ -136,7 +190,7 @@ def test_status_shows_how_many_there_are_of_how_many() -> None:
 
 def test_status_names_the_leaders() -> None:
     """Of a healthy platform nothing else is reported."""
-    found = status.summarise("lab", HOSTS, ANSWERS)
+    found = summarise(ANSWERS)
     assert (found.problems, found.exit_status) == ([], 0)
     assert found.vip_hosts == ["ops1"]
     assert set(map(tuple, found.leaders.values())) == {("data1",)}
@@ -172,7 +226,7 @@ def test_status_names_the_leaders() -> None:
 )
 def test_what_is_wrong_is_in_the_exit_status(host: str, answer: dict[str, Any], problem: str) -> None:
     """A monitoring script needs nothing else."""
-    found = status.summarise("lab", HOSTS, ANSWERS | {host: answer})
+    found = summarise(ANSWERS | {host: answer})
     assert problem in found.problems
     assert found.exit_status == 1
 
@@ -189,10 +243,9 @@ def test_patches_for_another_version_are_shown(
     versions: dict[str, str], shown: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """The exit status stays 0, because the manual recommends a newer RabbitMQ. ops1 has neither package."""
-    found = status.summarise("lab", HOSTS, ANSWERS | {"data1": ANSWERS["data1"] | {"versions": versions}})
+    found = summarise(ANSWERS | {"data1": ANSWERS["data1"] | {"versions": versions}})
     monkeypatch.setattr(status, "read", lambda *_: found)
-    monkeypatch.setattr(playbooks, "variables", lambda *_: HOSTS)
-    assert status.show("lab") == 0
+    assert status_page.show("lab") == 0
     line = " ".join(capsys.readouterr().out.split()).partition(" patches ")[2]
     assert line == (shown and f"{shown}. See {status.PATCHES_PAGE}")
 
@@ -205,16 +258,17 @@ def test_the_page_of_patches_has_the_same_versions() -> None:
 def test_only_stores_of_the_inventory_are_missed() -> None:
     """Valkey and RabbitMQ are optional."""
     without_queues = ANSWERS | {"data1": ANSWERS["data1"] | {"rabbitmq": []}}
-    assert status.summarise("lab", HOSTS, without_queues).problems == []
+    assert summarise(without_queues).problems == []
     answers = ANSWERS | {"data1": ANSWERS["data1"] | {"valkey": {}, "rabbitmq": "RuntimeError: no answer"}}
-    assert len(status.summarise("lab", HOSTS, answers).problems) == 3
-    assert status.summarise("lab", HOSTS | {"data1": HOSTS["data1"] | {"group_names": []}}, answers).problems == []
+    assert len(summarise(answers).problems) == 3
+    without = replace(HOSTS, hosts=HOSTS.hosts | {"data1": replace(HOSTS.hosts["data1"], groups=[])})
+    assert summarise(answers, without).problems == []
 
 
 def test_no_answer_at_all_has_its_own_exit_status() -> None:
     """A lab that is stopped is not a platform that is broken."""
-    silent = {host: {"problem": "does not answer over SSH"} for host in HOSTS}
-    assert status.summarise("lab", HOSTS, silent).exit_status == 3
+    silent = {host: {"problem": "does not answer over SSH"} for host in HOSTS.hosts}
+    assert summarise(silent).exit_status == 3
 
 
 def test_a_command_that_takes_too_long_is_named_without_its_arguments() -> None:
@@ -236,7 +290,7 @@ def test_a_command_that_takes_too_long_is_named_without_its_arguments() -> None:
 )
 def test_an_edge_host_without_a_valid_public_certificate_is_named(answer: object, problems: list[str]) -> None:
     """Also one that gets no users now, and would after a failover."""
-    found = status.summarise("lab", HOSTS, ANSWERS | {"ops1": ANSWERS["ops1"] | {"public_certificate": answer}})
+    found = summarise(ANSWERS | {"ops1": ANSWERS["ops1"] | {"public_certificate": answer}})
     assert found.problems == problems
 
 
@@ -259,9 +313,8 @@ def test_containers_that_were_killed_for_memory_are_named(
     monkeypatch.setattr(probe, "run", lambda *_: "\n".join(map(json.dumps, entries)))
     assert list(probe.memory_kills("blog")) == ["blog@1", "blog.report.21", "blog-pre-deploy"]
     answers = ANSWERS | {"ops1": ANSWERS["ops1"] | {"memory_kills": probe.memory_kills()}}
-    monkeypatch.setattr(status, "read", lambda inventory, hosts: status.summarise(inventory, hosts, answers))
-    monkeypatch.setattr(playbooks, "variables", lambda *_: HOSTS)
-    assert status.show("lab") == 0
+    monkeypatch.setattr(status, "read", lambda _: summarise(answers))
+    assert status_page.show("lab") == 0
     assert re.findall("killed for memory: (.*)", capsys.readouterr().out) == [
         "blog-pre-deploy on ops1, at 1970-01-01 00:03 UTC",
         "blog-web@2 on ops1, at 1970-01-01 00:04 UTC",
