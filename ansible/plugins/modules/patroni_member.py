@@ -184,6 +184,23 @@ def differences(now: dict[str, Any], wanted: dict[str, Any]) -> dict[str, Any]:
     return patch
 
 
+def keep_connections(now: dict[str, Any], patch: dict[str, Any]) -> int:
+    """Take a lower max_connections out of a patch, and return the present one; 0 if the patch does not lower it.
+
+    A standby cannot start with less than its primary has. So no restart that begins with a switchover would apply it.
+    """
+    changed = patch.get("postgresql", {}).get("parameters", {})
+    present = int(now.get("postgresql", {}).get("parameters", {}).get("max_connections", 0))
+    if int(changed.get("max_connections") or present) >= present:
+        return 0
+    del changed["max_connections"]
+    if not changed:
+        del patch["postgresql"]["parameters"]
+    if not patch["postgresql"]:
+        del patch["postgresql"]
+    return present
+
+
 class Member:
     """The member on this host, and the cluster as it sees it."""
 
@@ -291,7 +308,11 @@ class Member:
 
         def patch() -> dict[str, Any]:
             status, text = self._api.ask(self._here, "/config")
-            return differences(json.loads(text) if status == 200 else {}, self._params["dynamic"])
+            now = json.loads(text) if status == 200 else {}
+            due = differences(now, self._params["dynamic"])
+            if kept := keep_connections(now, due):
+                self._module.warn(f"PostgreSQL keeps max_connections={kept}, because a cluster cannot lower it.")
+            return due
 
         due = patch()
         if not due:
