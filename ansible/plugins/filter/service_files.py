@@ -258,6 +258,14 @@ def service_files(
     return {"files": files, "directories": directories, "purge": purge, "absent": absent}
 
 
+def without_contents(service: Mapping[str, Any]) -> dict[str, Any]:
+    """Return a service without its `files` and init scripts."""
+    needs = service["needs"]
+    if (postgres := needs.get("postgres")) and postgres.get("init"):
+        needs = {**needs, "postgres": {**postgres, "init": []}}
+    return {**service, "files": [], "needs": needs}
+
+
 def secret_clashes(services: list[dict[str, Any]], stored: Mapping[str, Any], needs: Mapping[str, Any]) -> list[str]:
     """Return a message for each secret of `service_secrets` whose name its service uses for something else."""
     found = []
@@ -355,4 +363,4 @@ class FilterModule:
     def filters(self) -> dict[str, Any]:
         """Return them by name."""
         filters = (keeper_services, read_schedules, secret_clashes, service_files, service_memory, watched_services)
-        return {one.__name__: one for one in (*filters, singleton_services, missing_file_secrets)}
+        return {one.__name__: one for one in (*filters, singleton_services, missing_file_secrets, without_contents)}

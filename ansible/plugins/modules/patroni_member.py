@@ -21,6 +21,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.pki.served import outdated
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.postgres.patroni import Patroni
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import wait_for
+from ansible_collections.freehold.platform.plugins.module_utils.hidden import hide_only_passwords
 from ansible_collections.freehold.platform.plugins.module_utils.postgres_init import NewDatabase, ScriptError
 from ansible_collections.freehold.platform.plugins.module_utils.postgres_sessions import OPTIONS
 from ansible_collections.freehold.platform.plugins.module_utils.systemd_units import Unit, enable
@@ -762,7 +763,7 @@ def main() -> None:
                     "extensions": {"type": "list", "elements": "str", "default": []},
                     "keep_owner": {"type": "bool", "default": False},
                     "owner_connections": {"type": "int"},
-                    "init": {"type": "list", "elements": "dict", "default": []},
+                    "init": {"type": "list", "elements": "dict", "default": [], "no_log": True},
                     "is_awaited": {"type": "bool", "default": True},
                 },
             },
@@ -773,6 +774,7 @@ def main() -> None:
         },
         supports_check_mode=True,
     )
+    hide_only_passwords(module)
     member = Member(module)
     try:
         STATES[module.params["state"]](member)

@@ -11,8 +11,8 @@ __service_placed: >-
   {{ __service_all | zip(__service_gateways) | map('combine') | selectattr('hosts', 'in', group_names)
      | freehold.platform.placed(groups, inventory_hostname, (__service_recorded | default({})).replicas | default({}),
               (__service_recorded | default({})).away | default([])) }}
-# Modules write their arguments to the journal, so they do not get the content of files.
-__service_here: "{{ __service_placed | map('combine', {'files': []}) | list }}"
+# Modules write their arguments to the journal, so they do not get the content of files and scripts.
+__service_here: "{{ __service_placed | map('freehold.platform.without_contents') | list }}"
 
 __service_schedules: >-
   {{ dict(__service_here | map(attribute='name') | zip(__service_here | map('freehold.platform.read_schedules'))) }}
