@@ -164,7 +164,9 @@ __service_agent:
   zone: "{{ zone }}"
   metrics: "{{ topology_addresses[inventory_hostname] }}:{{ topology_host_proxy_metrics[inventory_hostname] }}"
   port: "{{ topology_ports.replicas }}"
-  checks_port: "{{ (topology_ports | freehold.platform.with_ports).replica_checks }}"
+  checks_port: >-
+    {{ (topology_ports | freehold.platform.with_ports).replica_checks
+       if __service_all | selectattr('is_called') else 0 }}
   socket: "{{ __service_platform.socket }}"
   ready_seconds: "{{ service_ready_seconds }}"
   lock_seconds: "{{ __service_lock_seconds }}"

@@ -14,6 +14,7 @@ from ansible_collections.freehold.platform.plugins.filter.edge import (
 )
 
 from freehold.compose.routes import takes
+from freehold.model.components import PORTS
 from freehold.model.services import read_services, text_problems
 
 WEB: dict[str, Any] = {"name": "web", "image": "registry.example.com/web:1", "routes": [{}]}
@@ -106,3 +107,11 @@ def test_routes_that_cannot_work_are_refused(more: dict[str, Any], says: str) ->
 )
 def test_a_name_takes_requests_from_its_wildcard(new: str, old: str, *, is_taken: bool) -> None:
     assert takes({"host": new, "path": "/a"}, {"host": old, "path": "/"}, "shop.example.com") == is_taken
+
+
+def test_the_ports_of_calls_can_be_published_while_no_service_calls() -> None:
+    entry = {"name": "git", "kind": "tcp", "publish": {"port": 8445, "allow": "0.0.0.0/0"}}
+    assert edge_tcp([entry], {}, [], PORTS)["problems"] == []
+    assert (
+        "another port than 8445" in edge_tcp([entry, {"name": "web", "calls": ["git"]}], {}, [], PORTS)["problems"][0]
+    )

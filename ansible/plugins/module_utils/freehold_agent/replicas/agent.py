@@ -204,7 +204,8 @@ def main() -> None:
     logging.basicConfig(level=logging.INFO, format="%(message)s", stream=sys.stdout)
     agent = Agent(json.loads(Path(sys.argv[1]).read_text(encoding="utf-8")))
     metrics.serve(agent.config["port"], agent.metrics, {"/targets": agent.targets})
-    listening.serve(agent.config["checks_port"])
+    if port := agent.config["checks_port"]:
+        listening.serve(port)
     for entry in agent.config["watched"]:
         service = Service(**entry["service"], replicas=0, drain_seconds=0, image="", pre_deploy=False)
         watch = Watch(agent.units, service, entry["hang_seconds"], float(agent.config["ready_seconds"]))
