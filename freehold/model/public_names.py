@@ -42,6 +42,12 @@ def acme_names(others: Iterable[str], urls: Iterable[str], *, acme: object, rout
     return [name for name in dict.fromkeys(names) if is_wildcard(name) or wildcard_of(name) not in names]
 
 
+def users_names(hosts: Iterable[str], domain: str) -> list[str]:
+    """Return the names of routes that the internal CA certifies for the edge. None can be that of a platform's host."""
+    names = {name for name in map(str.lower, hosts) if re.fullmatch(_NAME, name)}
+    return sorted(name for name in names if not f".{name}".endswith(f".{domain}"))
+
+
 def missing_certificate(host: str, variables: Mapping[str, Any]) -> str:
     """Return why the `host` of a route gets no public certificate, and which line is missing; empty if it gets one.
 

@@ -4,7 +4,10 @@
   freehold.platform.certificate:
     name: haproxy
     group: haproxy
-    names: ["edge.{{ topology_domain }}", "api.{{ topology_domain }}"]
+    names: >-
+      {{ ['edge.' ~ topology_domain, 'api.' ~ topology_domain]
+         + topology_services | map(attribute='routes') | flatten | map(attribute='host', default='')
+           | freehold.platform.users_names(topology_domain) }}
     addresses: "{{ [topology_vip, topology_bgp_address] | select }}"
     reload: [systemctl, try-reload-or-restart, haproxy]
   notify: Reload HAProxy

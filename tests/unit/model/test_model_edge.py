@@ -15,6 +15,7 @@ from ansible_collections.freehold.platform.plugins.filter.edge import (
 
 from freehold.compose.routes import takes
 from freehold.model.components import PORTS
+from freehold.model.public_names import users_names
 from freehold.model.services import read_services, text_problems
 
 WEB: dict[str, Any] = {"name": "web", "image": "registry.example.com/web:1", "routes": [{}]}
@@ -115,3 +116,8 @@ def test_the_ports_of_calls_can_be_published_while_no_service_calls() -> None:
     assert (
         "another port than 8445" in edge_tcp([entry, {"name": "web", "calls": ["git"]}], {}, [], PORTS)["problems"][0]
     )
+
+
+def test_a_route_gets_no_certificate_for_a_name_of_the_platform() -> None:
+    hosts = ["", "Shop.example.com", "*.example.com", "node1", "192.0.2.1", "etcd.in.test", "*.in.test", "main.test"]
+    assert users_names(hosts, "in.test") == ["*.example.com", "main.test", "shop.example.com"]
