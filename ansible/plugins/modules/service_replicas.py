@@ -266,7 +266,11 @@ class Host:
 
     def _stand_by(self) -> None:
         """Let this host run its singletons. If it could not before, wait until some host has the lock."""
-        for service in (one for one in self._services if one.is_singleton):
+        for service in self._services:
+            if not service.is_singleton:
+                if service.standby.exists() and self._do(f"let {service.name} run without a lock"):
+                    self._units.stand_down(service.name)
+                continue
             before = service.standby.read_text(encoding="utf-8") if service.standby.exists() else ""
             if before != service.image and self._do(f"kept {service.image} for {service.name}"):
                 self._pull()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import json
 import time
 from collections.abc import Callable
@@ -12,7 +13,7 @@ import pytest
 
 from freehold_agent.processes import FailedError
 from freehold_agent.services import host
-from freehold_agent.singletons import program
+from freehold_agent.singletons import program, progress
 from freehold_agent.singletons.locks import Lock
 
 UNIT = "svc-solo@1.service"
@@ -86,6 +87,7 @@ def machine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Machine:
     for name in ("Locks", "HostProxy"):
         monkeypatch.setattr(program, name, lambda *_: one)
     monkeypatch.setattr(host, "replica_cgroups", lambda _: {1: ""} if one.running else {})
+    monkeypatch.setattr(host, "LOCK", str(tmp_path / "lock"))
     monkeypatch.delenv("NOTIFY_SOCKET", raising=False)
     return one
 
@@ -136,3 +138,16 @@ def test_a_worker_keeps_its_lock_until_a_converge_changes_its_unit(machine: Mach
         machine.unit.write_text(unit, "utf-8")
     assert not has_ended(keeper)
     assert (machine.running, machine.locks, program.held_workers()) == ({UNIT}, {}, [])
+
+
+@pytest.mark.parametrize(("containers", "stays"), [("same", True), ("new each time", False), ("none", False)])
+def test_it_leaves_a_host_where_it_does_not_keep_running(
+    machine: Machine, monkeypatch: pytest.MonkeyPatch, containers: str, stays: bool
+) -> None:
+    found = {"same": itertools.repeat(["a"]), "none": itertools.repeat([])}
+    listed = found.get(containers) or ([str(number)] for number in itertools.count())
+    monkeypatch.setattr(progress, "glob", SimpleNamespace(escape=str, glob=lambda _: next(listed)))
+    monkeypatch.setattr(progress, "STEADY_SECONDS", 0.001)
+    monkeypatch.setattr(progress, "STUCK_SECONDS", 0.5)
+    assert not has_ended(program.Keeper(machine.configure("worker")), rounds=100)
+    assert (bool(machine.running), bool(machine.locks)) == (stays, stays)

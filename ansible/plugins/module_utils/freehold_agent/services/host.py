@@ -78,6 +78,16 @@ def alone(seconds: float = LOCK_SECONDS) -> Iterator[None]:
         yield
 
 
+def is_changing() -> bool:
+    """Return whether a process has that lock."""
+    try:
+        with open(LOCK, encoding="ascii") as file:
+            fcntl.flock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
+    except OSError as error:
+        return isinstance(error, BlockingIOError)
+    return False
+
+
 @dataclass(frozen=True)
 class Service:
     """The data that a host needs to run a service."""
@@ -237,8 +247,7 @@ class Units:
         run("systemctl", "daemon-reload", check=False)
         if os.path.exists(f"{NETWORKS}/svc-{name}.json"):
             run("podman", "network", "rm", "--force", f"svc-{name}")
-        if os.path.exists(f"{HOME}/{name}/standby"):
-            run("podman", "rm", "--ignore", "--volumes", f"{name}.standby")
+        self.stand_down(name)
         if os.path.exists(f"{HOME}/{name}"):
             shutil.rmtree(f"{HOME}/{name}")
 
@@ -248,6 +257,12 @@ class Units:
         run("podman", "create", *options, service.image, "standby")
         service.standby.write_text(service.image, encoding="utf-8")
         self.start(SINGLETONS)
+
+    def stand_down(self, name: str) -> None:
+        """Undo `stand_by`."""
+        if (file := Path(HOME, name, "standby")).exists():
+            run("podman", "rm", "--ignore", "--volumes", f"{name}.standby")
+            file.unlink()
 
     def start(self, *units: str) -> None:
         """Start units in parallel, and return when all run or one has failed."""

@@ -27,6 +27,7 @@ from ..processes import FailedError, notify_systemd, run
 from ..services.host import LOCKS, SINGLETONS, HostProxy, Service, Units, stop_after_last_request
 from ..waiting import wait_while
 from .locks import Lock, Locks
+from .progress import STUCK_SECONDS, Progress
 
 PAUSE_SECONDS = 1
 ETCD_SECONDS = 1.5
@@ -85,7 +86,8 @@ class Keeper:
         self._stopping: dict[str, threading.Thread] = {}
         self._leaving: set[str] = set()
         self._starting: set[str] = set()
-        self._reluctant_until = 0.0
+        self._progress: dict[str, Progress] = {}
+        self._reluctant_until: dict[str, float] = {}
         self._is_ending = False
         self._read()
 
@@ -102,7 +104,7 @@ class Keeper:
     def leave(self) -> None:
         """Begin to give away the singletons that another host can run."""
         self._leaving |= {name for name, one in self._singletons.items() if one.service.has_lock and one.hosts[1:]}
-        self._reluctant_until = time.monotonic() + LEFT_SECONDS
+        self._reluctant_until = dict.fromkeys(self._singletons, time.monotonic() + LEFT_SECONDS)
 
     def end(self) -> None:
         """Begin to stop the workers. Web services keep running, and the next process takes their locks over."""
@@ -142,10 +144,12 @@ class Keeper:
         for name, one in self._singletons.items():
             try:
                 if (lock := locks.get(name)) and lock.lease == self._lease:
+                    self._leave_if_stuck(one, now)
                     self._hold(one.service, lock)
                 elif self._may_take(one, lock) and self._locks.take(name, lock, self._host, self._lease):
                     LOGGER.info("%s: this host has its lock", name)
                     self._leaving.discard(name)
+                    self._progress.pop(name, None)
                     self._start(one.service)
                 else:
                     self._stand_by(one.service, lock)
@@ -158,7 +162,7 @@ class Keeper:
         if lock:
             return lock.host == self._host  # from this program's last process
         now = time.monotonic()
-        if now < self._reluctant_until:
+        if now < self._reluctant_until.get(one.service.name, 0):
             return now >= self._free_since[one.service.name] + LEFT_DELAY_SECONDS
         # If it still runs here, no other host needs to start it.
         turn = 0 if one.service.cgroups() else one.hosts.index(self._host)
@@ -172,6 +176,14 @@ class Keeper:
         if service.is_proxied:
             self._proxy.undrain(service, 1)
         self._starting.remove(service.name)
+
+    def _leave_if_stuck(self, one: Singleton, now: float) -> None:
+        name = one.service.name
+        is_stuck = self._progress.setdefault(name, Progress(now)).is_stuck(one.service, now)
+        if is_stuck and one.hosts[1:] and name not in self._leaving:
+            LOGGER.error("%s: it has not kept running here for %d s, so another host tries", name, STUCK_SECONDS)
+            self._leaving.add(name)
+            self._reluctant_until[name] = now + LEFT_SECONDS
 
     def _hold(self, service: Service, lock: Lock) -> None:
         if service.name in self._leaving or (self._is_ending and not service.is_web):
