@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Container
+from contextlib import ExitStack
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -97,6 +98,7 @@ class Host:
     def __init__(self, module: AnsibleModule) -> None:
         params, platform = module.params, module.params["platform"]
         self._module = module
+        self._lock = ExitStack()
         self._units = Units()
         self._proxy = HostProxy(platform["socket"])
         self._ready_seconds: int = platform["ready_seconds"]
@@ -136,6 +138,14 @@ class Host:
 
     def run(self, state: str) -> None:
         """Bring the host to a state; in check mode, only report what would be done."""
+        with self._lock:
+            self._take_lock()
+            self._reach(state)
+
+    def _take_lock(self) -> None:
+        self._lock.enter_context(alone(self._module.params["platform"]["lock_seconds"]))
+
+    def _reach(self, state: str) -> None:
         if state == "pulled":
             self._require_converged()
             self._pull()
@@ -206,7 +216,10 @@ class Host:
     def _prepare(self, services: list[Service]) -> None:
         for service in services:
             if self._do(f"ran {service.one_off}"):
+                # A job can take an hour. Meanwhile the host must go on to follow the load.
+                self._lock.close()
                 self._units.start(service.one_off)
+                self._take_lock()
 
     def _volume(self, *words: str) -> list[str]:
         """Run the program for volumes, and return what it has changed."""
@@ -253,7 +266,7 @@ class Host:
         ]
         self._prepare([service for service in dict.fromkeys(first + renewed) if service.pre_deploy])
         self._stand_by()
-        if (missing := self._missing(started, later)) and self._do(f"started {', '.join(missing)}"):
+        if (missing := self._missing(self._units.started(), later)) and self._do(f"started {', '.join(missing)}"):
             self._units.start(*missing)
             for service, replica in missing.values():
                 wait_ready(self._units, self._proxy, service, replica, self._ready_seconds)
@@ -402,8 +415,7 @@ def main() -> None:
     module = AnsibleModule(argument_spec=specification, supports_check_mode=True)
     host = Host(module)
     try:
-        with alone(module.params["platform"]["lock_seconds"]):
-            host.run(module.params["state"])
+        host.run(module.params["state"])
     except OSError as error:
         module.fail_json(msg=str(error), did=host.did)
     except UnreachableError as error:
