@@ -38,7 +38,8 @@ argument_specs:
       patroni_max_connections:
         description: >-
           Maximum number of connections to PostgreSQL: 100, or 500 with C(topology_has_trusted_database). The
-          poolers in front of it accept many more. A change restarts PostgreSQL, one host at a time.
+          poolers in front of it accept many more. A higher value restarts PostgreSQL, one host at a time. A running
+          cluster does not take a lower one.
         type: int
         default: "{{ 500 if topology_has_trusted_database | bool else 100 }}"
       patroni_wal_mb:
