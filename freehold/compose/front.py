@@ -43,12 +43,17 @@ def _is_open(service: Service) -> bool:
     return any(not port.is_local for port in _http(service))
 
 
+def _is_front(service: Service) -> bool:
+    return slug(service.key) == service.project or bool(re.search(rf"(^|[_-])({NAMES[2]})$", service.key))
+
+
 def _rank(service: Service, others: Sequence[Service]) -> tuple[int, ...]:
     """Return what speaks for a service, the strongest sign first. The last one alone leaves a doubt."""
     named = [index for index, names in enumerate(NAMES, 1) if re.search(rf"(^|[_-])({names})$", service.key)]
     return (
         bool(service.previous.get("routes")),
         bool(_http(service)),
+        not (max(named, default=0) == 1 and any(_is_front(one) and _is_open(one) for one in others)),
         any(port.outside == "80" for port in _http(service)),
         _is_open(service),
         not _WORKER.search(service.key),

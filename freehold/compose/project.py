@@ -9,6 +9,7 @@ from freehold.compose.inventory import Inventory
 from freehold.compose.service import Service
 
 STANDARD = "standard"
+BY_EDGE = "replaced by the edge"
 SWITCH = f"`x-freehold: {{defaults: {STANDARD}}}` at the top of the file"
 TITLES = {"postgres": "PostgreSQL", "valkey": "Valkey", "rabbitmq": "RabbitMQ"}
 

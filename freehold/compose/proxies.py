@@ -9,13 +9,15 @@ from dataclasses import replace as changed
 
 from freehold.compose import files, labels, mounts, ports, proxy_files
 from freehold.compose.labels import Rule
-from freehold.compose.project import Project
+from freehold.compose.project import BY_EDGE, Project
 from freehold.compose.service import Service
 from freehold.compose.texts import read_text
 
 # These read the labels or variables of other containers through the Docker socket.
 DISCOVERING = r"traefik|caddy-docker-proxy|nginx-proxy"
 OTHERS = r"caddy|nginx(-unprivileged)?|openresty|haproxy|https-portal|swag"
+# These terminate TLS, unless their settings say otherwise.
+WITH_TLS = ("caddy", "https-portal", "swag")
 ADVICE = (
     "Set `x-freehold: {skip: true}` on it, and `x-freehold: {port: NUMBER, routes: [{path: /}]}` on each service "
     "behind it. Or let it serve plain HTTP on port 80, and remove its port 443"
@@ -38,12 +40,12 @@ def replace(project: Project) -> list[Proxied]:
         if not program or not one.may_be_replaced or one.extension.values.get("routes"):
             continue
         has_socket = any(mount.source.endswith(("docker.sock", "podman.sock")) for mount in mounts.of(one))
-        is_discovering = bool(re.fullmatch(DISCOVERING, program)) or has_socket
+        needs_host = re.fullmatch(DISCOVERING, program) or has_socket or one.fields.text("network_mode") == "host"
         has_tls = any(port.number == 443 or port.outside == "443" for port in ports.published(one))
-        if not (is_discovering or has_tls):
+        if not (needs_host or has_tls):
             continue
         config = proxy_files.read(one, list(_texts(one)))
-        if not is_discovering and not config.has_tls and (program != "caddy" or config.is_plain):
+        if not needs_host and not config.has_tls and (program not in WITH_TLS or config.is_plain):
             continue
         routes = [pair for host, rule in config.rules for pair in _behind(host, rule, project)]
         if config.is_empty and not found:
@@ -51,10 +53,10 @@ def replace(project: Project) -> list[Proxied]:
         is_routed = routes or found or any(other.extension.values.get("routes") for other in project.services)
         if config.serves_files or not is_routed:
             does = "also serves files or PHP" if config.serves_files else "has no routing that Freehold can read"
-            one.problems.append(f"It terminates TLS, which the edge does, but it {does}. {ADVICE}.")
+            one.problems.append(f"The edge would replace this proxy, but the proxy {does}. {ADVICE}.")
             one.outcome = "a proxy that the edge cannot replace"
             continue
-        one.outcome = "replaced by the edge"
+        one.outcome = BY_EDGE
         if routes and not project.previous:
             one.notes.append("The edge takes over its routes and TLS, but not its other settings, such as headers.")
         found = [
@@ -83,6 +85,9 @@ def _of_dependency(proxy: Service, project: Project) -> list[Proxied]:
 def _behind(host: str, rule: Rule, project: Project) -> list[Proxied]:
     """Return the route to the service with a host name, if the project runs one."""
     found = [one for one in project.active.values() if host in one.hosts]
+    if host in ("localhost", "127.0.0.1"):  # a proxy in the host's network uses the published ports
+        pairs = [(one, port) for one in project.active.values() for port in ports.published(one)]
+        return [Proxied(one, changed(rule, port=port.number)) for one, port in pairs if port.outside == str(rule.port)]
     return [Proxied(one, changed(rule, port=rule.port or 80)) for one in found[:1]]
 
 

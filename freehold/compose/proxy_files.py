@@ -18,6 +18,7 @@ from freehold.errors import UserError
 NAME = re.compile(r"Caddyfile|.*\.(conf|template|caddy|ya?ml)")
 _TARGET = re.compile(r"(?:https?://)?([\w.-]+)(?::(\d{1,5}))?(/.*)?")
 _VARIABLE = re.compile(r"\{\$(\w+)(?::([^}]*))?\}|\$\{(\w+)\}")
+_PORTAL = re.compile(r"([^\s,]{1,300}) *-> *http://([\w.-]+)(?::(\d{1,5}))?")
 _REWRITES = ("rewrite", "uri")
 # One of these anywhere counts for all routes: without it, they could expose what it protects.
 _GUARD = re.compile(
@@ -57,6 +58,11 @@ class _Block:
 def read(service: Service, texts: Sequence[str]) -> Config:
     """Return what the command and the files of a proxy say."""
     config = Config()
+    # HTTPS-PORTAL has its routes in a variable.
+    for host, target, port in _PORTAL.findall(service.environment.get("DOMAINS", "")):
+        config.rules.append((target, Rule(host.rpartition("@")[2], port=int(port or 0))))
+    if re.search(r"@|\[", service.environment.get("DOMAINS", "")) or service.environment.get("ACCESS_RESTRICTION"):
+        config.guard = "access restriction"
     for given in texts:
         text = _VARIABLE.sub(lambda found: service.environment.get(found[1] or found[3], found[2] or ""), given)
         text = re.sub(r"(?m)(^|\s)#.*", "", text)
@@ -70,7 +76,7 @@ def read(service: Service, texts: Sequence[str]) -> Config:
                 config.rules += _of_traefik(Fields({"file": content}, "").below("file").below("http"))
         else:
             top = _blocks(text)
-            config.has_tls |= bool(re.search(r"(?m)^\s*ssl_certificate\s|^\s*bind .* ssl\b", text))
+            config.has_tls |= bool(re.search(r"(?m)^\s*ssl_certificate\s|^\s*(bind|listen) .* ssl\b", text))
             config.is_plain |= any(re.match(r":80$|http://", word) for one in top.inner for word in one.words)
             _visit(top, Rule(), _upstreams(top), config)
     return config

@@ -26,7 +26,7 @@ def fill(project: Project, proxied: Sequence[Proxied]) -> None:
         ]
     free = [one for one in project.applications if "routes" not in one.extension.values and not one.is_job]
     free = [one for one in free if one.extension.text("kind") in ("", "web")]
-    _of_proxy(project, [one for one in proxied if one.service in free])
+    moved = _of_proxy(project, [one for one in proxied if one.service in free])
     routes = [route for one in project.applications for route in one.entry["routes"]]
     if project.domain:
         # A proxy decides alone what is public.
@@ -47,15 +47,16 @@ def fill(project: Project, proxied: Sequence[Proxied]) -> None:
             _complete(one, project)
         if not (one.previous or one.extension.values.keys() & {"publish", "routes"} or known_images.store_port(one)):
             _report_closed(one, project)
-    own_address.fill(project)
+    own_address.fill(project, moved)
 
 
 def _route(host: str) -> dict[str, Any]:
     return ({"host": host} if host else {}) | ROUTE
 
 
-def _of_proxy(project: Project, proxied: Sequence[Proxied]) -> None:
-    """Add the routes of a proxy. Its host names move below the domain, unless they are there already."""
+def _of_proxy(project: Project, proxied: Sequence[Proxied]) -> dict[str, str]:
+    """Add the routes of a proxy. Its host names move below the domain, if they are elsewhere. Return the new names."""
+    moved: dict[str, str] = {}
     hosts = {one.rule.host.lower() for one in proxied if not front.is_private(one.service, project)} - {""}
     shared = _common_end(hosts)
     is_moved = project.domain and shared and not any(f".{host}".endswith(f".{project.domain}") for host in hosts)
@@ -75,10 +76,12 @@ def _of_proxy(project: Project, proxied: Sequence[Proxied]) -> None:
             )
         elif not _OF_THIS_MACHINE.fullmatch(host):
             _add(service, _route(host) | {"path": rule.path}, rule.port)
+            moved |= {rule.host.lower(): host} if is_moved else {}
         elif len(hosts) <= 1:
             _add(service, ROUTE | {"path": rule.path}, rule.port)
         elif not project.domain:
             project.problems.append(f"The proxy's host names are only for this machine. Give {DOMAIN}.")
+    return moved
 
 
 def _add(service: Service, route: dict[str, Any], port: int) -> None:

@@ -16,6 +16,7 @@ TLS = "ports: ['80:80', '443:443']"
 CADDYFILE = "environment: [SITE=a.example.org], volumes: ['./conf:/etc/caddy/Caddyfile']"
 CADDY = f"{APPS}, proxy: {{image: caddy, {TLS}, {CADDYFILE}}}"
 NGINX = f"{APPS}, proxy: {{image: nginx, {TLS}, volumes: ['./conf:/etc/nginx/conf.d/a.conf']}}"
+PORTAL = f"{APPS}, proxy: {{image: https-portal, {TLS}, environment: {{DOMAINS: 'HOST -> http://web:81'}}}}"
 FILE = f"{APPS}, proxy: {{image: traefik, {TLS}, volumes: ['./conf:/etc/traefik/a.yml']}}"
 
 
@@ -40,6 +41,8 @@ def labelled(key: str, rule: str, *more: str) -> str:
             ["/ web:8000"],
         ),
         (f"{WEB}, front: {{image: nginx, ports: ['80:80']}}", ["/ front:80"]),
+        ("backend: {image: a, ports: ['80:80']}, frontend: {image: b, ports: [3000]}", ["/ frontend:3000"]),
+        ("shop-api: {image: a, ports: ['80:80']}, shop: {image: b, ports: [3000]}", ["/ shop:3000"]),
         ("a: {image: a, ports: [81]}, b: {image: b, ports: [82], depends_on: [a]}", ["/ b:82"]),
         ("app: {image: app, expose: [81]}, worker: {image: app}, s: {image: meilisearch, ports: [7700]}", ["/ app:81"]),
         (f"{WEB}, ws: {{image: b, ports: [81], x-freehold: {{routes: [{{path: /ws}}]}}}}", ["/ web:8000", "/ws ws:81"]),
@@ -50,6 +53,11 @@ def test_the_domain_leads_to_the_web_application(shop: Shop, services: str, want
     plan = shop.plan(services, domain=DOMAIN)
     assert (routes(plan), plan.questions) == ([DOMAIN + one for one in wanted], [])
     assert {route["profile"] for one in entries(plan).values() for route in one["routes"]} == {"standard"}
+
+
+def test_a_route_can_have_a_wildcard(shop: Shop) -> None:
+    plan = shop.plan("web: {image: app, ports: [81], x-freehold: {routes: [{host: '*.example.com'}]}}")
+    assert routes(plan) == ["*.example.com/ web:81"]
 
 
 def test_later_deploys_keep_the_domain_and_the_service(shop: Shop) -> None:
@@ -88,17 +96,69 @@ def test_the_image_gives_the_port_that_the_file_lacks(shop: Shop) -> None:
     assert "neither the file nor the image" in said(shop.plan("web: {image: app}", domain=DOMAIN), "STOP")
 
 
-def test_variables_with_the_own_address_follow_the_domain(shop: Shop) -> None:
-    shop.write({"a.env": "SITE_URL=http://localhost:81/a"})
-    variables = "[ALLOWED_HOSTS=localhost, 'BASE_URL=http://localhost:82', 'SEARCH_URL=http://localhost:81']"
-    plan = shop.plan(f"web: {{image: app, ports: ['81:80'], env_file: a.env, environment: {variables}}}", domain=DOMAIN)
-    assert entries(plan)["web"]["settings"] == {
-        "ALLOWED_HOSTS": f"localhost,{DOMAIN}",
-        "BASE_URL": "http://localhost:82",
-        "SEARCH_URL": "http://localhost:81",
+@pytest.mark.parametrize(
+    ("before", "after", "note"),
+    [
+        ("SITE_URL=http://localhost:81/a", "https://DOMAIN/a", "get the host name"),
+        ("LINKS=http://127.0.0.1:81,http://a.org", "https://DOMAIN,http://a.org", "get the host name"),
+        ("EVENTS=ws://localhost:81/a", "wss://DOMAIN/a", "get the host name"),
+        ("SHOP_URL=https://localhost/", "https://DOMAIN/", "get the host name"),
+        ("SITES_DOMAIN=localhost:81", "DOMAIN", "get the host name"),
+        ("SERVER_URL=http://localhost:83", "https://api.DOMAIN", "get the host name"),
+        ("ALLOWED_HOSTS=localhost", "localhost,api.DOMAIN,DOMAIN", "get the host name"),
+        ("ALLOWED_HOSTS=localhost [::1]", "localhost [::1] api.DOMAIN DOMAIN", "get the host name"),
+        ("NEXTCLOUD_TRUSTED_DOMAINS=a", "a api.DOMAIN DOMAIN", "get the host name"),
+        ("BASE_URL=http://localhost:82", "", "instead of localhost: BASE_URL"),
+        ("SHOP_HOST__NAME=localhost", "", "instead of localhost: SHOP_HOST__NAME"),
+        ("PING=http://localhost:83/a", "", "instead of localhost: PING"),
+        ("UPLOADS=http://localhost:84", "", "UPLOADS: browsers cannot reach files"),
+        ("APP_URL=https://wiki.example.org", "", "instead of an example: APP_URL"),
+        ("SITE_SCHEME=http", "", "HTTPS. Change these if they are about that: SITE_SCHEME"),
+        ("DJANGO_DEBUG=0", "", "CSRF_TRUSTED_ORIGINS"),
+        ("SEARCH_URL=http://localhost:85", "", ""),
+        ("INTERNAL_APP_URL=http://localhost:83", "", ""),
+        ("EMAIL_DOMAIN=localhost", "", ""),
+        ("DB_HOST=localhost", "", ""),
+    ],
+)
+def test_variables_with_the_own_address_follow_the_domain(shop: Shop, before: str, after: str, note: str) -> None:
+    shop.write({"a.env": before})
+    plan = shop.plan(
+        f"api: {{image: app, ports: ['83:83'], env_file: a.env, x-freehold: {{routes: [{{host: api.{DOMAIN}}}]}}}},"
+        "front: {image: nginx, ports: ['81:80']}, files: {image: minio, ports: ['84:9000']}",
+        domain=DOMAIN,
+    )
+    name, _, value = before.partition("=")
+    assert plan.applications[0].secrets == {name: after.replace("DOMAIN", DOMAIN) or value}
+    notes = said(plan, "note")
+    assert note in notes if note else name not in notes
+
+
+def test_a_service_behind_the_bundled_proxy_accepts_the_domain(shop: Shop) -> None:
+    services = "app: {image: app, environment: [ALLOWED_HOSTS=localhost]}, nginx: {image: nginx, ports: ['81:80']}"
+    assert shop.entries(services, domain=DOMAIN)["app"]["settings"] == {"ALLOWED_HOSTS": f"localhost,{DOMAIN}"}
+
+
+def test_a_bundled_caddy_keeps_serving_plain_http(shop: Shop) -> None:
+    services = "proxy: {image: caddy, ports: ['80:80'], environment: ['SITE_URL=http://localhost']}"
+    assert shop.entries(services, domain=DOMAIN)["proxy"]["settings"] == {"SITE_URL": f"http://{DOMAIN}"}
+
+
+def test_variables_follow_the_host_names_of_a_proxy(shop: Shop) -> None:
+    variables = "environment: ['HOOK=https://a.org/in', SHOP_HOST=a.org, 'FROM=me@a.org', SMTP_HOST=a.org]"
+    web = labelled("web", "Host(`a.org`)").replace("image:", f"{variables}, image:")
+    assert shop.entries(web, domain=DOMAIN)["web"]["settings"] == {
+        "HOOK": f"https://{DOMAIN}/in",
+        "SHOP_HOST": DOMAIN,
+        "FROM": "me@a.org",
+        "SMTP_HOST": "a.org",
     }
-    assert plan.applications[0].secrets == {"SITE_URL": f"https://{DOMAIN}/a"}
-    assert "instead of localhost: BASE_URL" in said(plan, "note")
+
+
+def test_an_address_that_a_build_gets_is_reported(shop: Shop) -> None:
+    shop.write({"Dockerfile": "FROM a"})
+    plan = shop.plan("web: {build: {args: ['VITE_API=http://localhost:81']}, ports: ['81:80']}", domain=DOMAIN)
+    assert "instead of localhost: VITE_API in build.args" in said(plan, "note")
 
 
 @pytest.mark.parametrize(
@@ -144,6 +204,13 @@ def test_variables_with_the_own_address_follow_the_domain(shop: Shop) -> None:
             "upstream app { server web:81; }\nserver {\nssl_certificate a;\nlocation / { proxy_pass http://app; } }",
             [f"{DOMAIN}/ web:81"],
         ),
+        (NGINX, "server {\nlisten 443 ssl;\nlocation / { proxy_pass http://web:81; } }", [f"{DOMAIN}/ web:81"]),
+        (
+            f"web: {{image: a, ports: ['127.0.0.1:82:81']}}, proxy: {{image: caddy, network_mode: host, {CADDYFILE}}}",
+            "http://localhost\nreverse_proxy localhost:82",
+            [f"{DOMAIN}/ web:81"],
+        ),
+        (PORTAL.replace("HOST", "a.org"), "", [f"{DOMAIN}/ web:81"]),
         (
             FILE,
             (
@@ -187,6 +254,8 @@ def test_a_proxy_with_plain_http_runs(shop: Shop, services: str, conf: str) -> N
         (NGINX, "server {\nssl_certificate a;\nlocation /a/ { proxy_pass http://web/; } }", "`proxy_pass`"),
         (NGINX, "ssl_certificate a;\nlocation / { proxy_pass http://web; } location /admin { deny all; }", "`deny`"),
         (CADDY, "a.org {\nrespond /metrics 403\nreverse_proxy web:81\n}", "`respond`"),
+        (PORTAL.replace("HOST", "me:word@a.org"), "", "`access restriction`"),
+        (f"{APPS}, proxy: {{image: linuxserver/swag, {TLS}}}", "", "no routing that Freehold can read"),
         (FILE, "[http.routers]", "no routing that Freehold can read"),
     ],
 )
