@@ -39,7 +39,9 @@ TOOLS = (
     r"selenium|standalone-chrom\w+|tika|gotenberg|ollama"
 )
 # Applications that create databases, or need one with another locale.
-WITH_OWN_DATABASES = ("odoo", "auto-setup", "synapse")
+WITH_OWN_DATABASES = ("odoo", "auto-setup", "synapse", "zitadel", "zabbix-server-pgsql")
+# Their migrations create roles, or extensions that an owner may not.
+WITH_SUPERUSER = ("chatwoot", "windmill", "teslamate")
 CONSOLES = r"(aws|wp)?-?cli|composer|npm|artisan|shell|console|toolbox"
 NEEDLESS = {
     r"certbot|acme-companion|letsencrypt-nginx-proxy-companion|docker-gen": "the edge gets the certificates",

@@ -11,6 +11,8 @@ from freehold.compose.fields import Fields
 from freehold.compose.grants import FREE
 from freehold.compose.project import TITLES, Project, Store
 from freehold.compose.service import Service
+from freehold.compose.texts import read_text
+from freehold.model import init_scripts
 from freehold.model.needs.valkey import TRUSTED_MEMORY_MB
 
 IMAGES = {"postgres": "postgres(ql)?|pgvector|postgis", "valkey": "redis|valkey", "rabbitmq": "rabbitmq"}
@@ -23,12 +25,22 @@ _PLAIN_TAG = re.compile(
     r"management"
 )
 _OWN_BUILDS = re.compile(r"supabase|immich|timescale|paradedb|tensorchord")
-_OWN_SETTINGS = re.compile(r"shared_preload_libraries|wal_level|loadmodule|unixsocket|tls-port|cluster-enabled")
+_OWN_SETTINGS = re.compile(
+    r"(shared_preload_libraries|wal_level|loadmodule|unixsocket|tls-port|cluster-enabled|notify-keyspace-events|"
+    r"replicaof|slaveof|sentinel|locale|lc-collate)(?![\w-])(?![ =]+(''|\"\"|no\b|'?replica|'?en_US))"
+)
 # What the owner of one database cannot do.
 _SUPERUSER = re.compile(
-    r"(?im)\b(create|alter|drop)\s+(database|user|role|system|tablespace|publication)\b|\bcreate(db|user)\b|"
-    r"^\s*\\c(onnect)?\s|\bowner\s+to\b|\bgrant\s|\bfrom\s+(program\s+)?'/"
+    r"(?im)\b(create|alter|drop)\s+(database|user|role|group|system|tablespace|publication|event\s+trigger)\b|"
+    r"\b(create|drop)(db|user)\b|^\s*\\c(onnect)?\s|\bowner\s+to\b|\b(grant|revoke)\s|\bfrom\s+(program\s+)?'/|"
+    r"\b(comment\s+on|alter)\s+extension\b|\bset\s+(local\s+)?role\b(?!\s*=)|session_replication_role|"
+    r"\b(session|schema(\s+\S+){0,4})\s+authorization\b|\bdisable\s+trigger\s+all\b"
 )
+# The scripts run without the files next to them.
+_OTHER_FILES = re.compile(
+    rf"(?m)^[^#\n-]*{INIT}|\b(pg_restore|dirname)\b|^\s*\\(ir?|include|copy)\s|\bpsql\b.{{0,300}}\s(-f|--file|<)[ =]"
+)
+_ADMIN = re.compile(r"(?i)(POSTGRES|PG|DATABASE|DB)_(ADMIN|ROOT|SUPER)_?USER")
 _EXTENSION = re.compile(r"(?i)create\s+extension\s+(?:if\s+not\s+exists\s+)?\\?\"?([\w-]+)")
 _CREATES = re.compile(
     r"(?i)\bdb:(create|setup)\b|createdb|\becto\.(create|setup)|database:create|db_create\b|create database"
@@ -95,15 +107,24 @@ def _scripts(service: Service) -> dict[str, bytes]:
     return {name: named[name] for name in sorted(named) if re.fullmatch(r"[^/]*\.(sh|sql(\.\w+)?)", name)}
 
 
+def _settings(service: Service) -> Iterator[str]:
+    """Yield the mounted settings of a server, without their comments."""
+    for mount in mounts.of(service):
+        if mount.kind == "bind" and mount.target.endswith(".conf") and service.path(mount.source).is_file():
+            for one in files.of_mount(service, mount):
+                yield re.sub("#.*", "", files.text_of(one.content) or "")
+
+
 def _differences(service: Service, kind: str, scripts: dict[str, bytes], project: Project) -> Iterator[str]:
     """Yield each reason why clients could tell the platform's server from this one."""
     image, command = service.fields.text("image").partition("@")[0], " ".join(service.words("command"))
     tag = image.rpartition("/")[2].partition(":")[2]
     if _OWN_BUILDS.search(image) or not all(map(_PLAIN_TAG.fullmatch, tag.split("-"))):
         yield "its image has extensions of its own"
-    if found := _OWN_SETTINGS.search(command):
-        yield f"it sets {found[0]}"
-    ports = re.findall(r"(?:-p |\bport[ =])(\d+)", command)
+    settings = "\n".join([command, service.environment.get("POSTGRES_INITDB_ARGS", ""), *_settings(service)])
+    if found := _OWN_SETTINGS.search(settings):
+        yield f"it sets {found[1]}"
+    ports = re.findall(r"(?:-p |\bport[ =]+)(\d+)", settings)
     ports += [value for name, value in service.environment.items() if re.fullmatch(r"PGPORT|\w+_PORT_NUMBER", name)]
     if set(ports) - {PORTS[kind]}:
         yield "it listens on another port"
@@ -111,12 +132,13 @@ def _differences(service: Service, kind: str, scripts: dict[str, bytes], project
         yield "it shares its socket"
     clients = [one for one in project.active.values() if one is not service]
     if kind == "postgres":
-        yield from _of_postgres(service, scripts, clients)
+        yield from _of_scripts(service, scripts)
+        yield from _of_postgres(service, clients)
     elif kind == "rabbitmq":
         yield from _of_rabbitmq(service, clients)
 
 
-def _of_postgres(service: Service, scripts: dict[str, bytes], clients: list[Service]) -> Iterator[str]:
+def _of_scripts(service: Service, scripts: dict[str, bytes]) -> Iterator[str]:
     for name, content in scripts.items():
         text = content.decode(errors="replace")
         named = set(re.findall(r"\$\{?([A-Z]\w+)", text)) & service.environment.keys() if name.endswith(".sh") else ()
@@ -126,6 +148,13 @@ def _of_postgres(service: Service, scripts: dict[str, bytes], clients: list[Serv
             yield f"{name} needs a superuser"
         elif set(named) - {"POSTGRES_USER", "POSTGRES_DB"}:
             yield f"{name} needs the container's variables"
+        elif _OTHER_FILES.search(text):
+            yield f"{name} needs other files"
+    if sum(map(len, scripts.values())) > init_scripts.MAX_BYTES:
+        yield "its scripts are too large"
+
+
+def _of_postgres(service: Service, clients: list[Service]) -> Iterator[str]:
     for one in clients:
         # A variable without a value still shows what the program can do.
         variables = {
@@ -135,6 +164,10 @@ def _of_postgres(service: Service, scripts: dict[str, bytes], clients: list[Serv
             " ".join([*one.words("entrypoint"), *one.words("command"), *variables])
         ):
             yield "the application creates its database itself"
+        if one.program in known_images.WITH_SUPERUSER or any(map(_ADMIN.search, variables)):
+            yield "the application needs a superuser"
+        if _has_rails_databases(one):
+            yield "config/database.yml names several databases in it"
     databases = set()
     for one in clients:
         for name, value in one.environment.items():
@@ -145,6 +178,15 @@ def _of_postgres(service: Service, scripts: dict[str, bytes], clients: list[Serv
                 databases |= {one.environment[key] for key in names} - {""}
     if len(databases) > 1:
         yield "the variables name several databases in it"
+
+
+def _has_rails_databases(service: Service) -> bool:
+    """Return whether the project builds a Rails application with databases for its cache and its queue."""
+    if not service.fields.values.get("build"):
+        return False
+    file = (service.path(service.fields.below("build").text("context")) / "config/database.yml").resolve()
+    is_there = service.document.boundary.is_open(file) and file.is_file()
+    return is_there and bool(re.search(r"(?m)^ +migrations_paths:", read_text(file)))
 
 
 def _of_rabbitmq(service: Service, clients: list[Service]) -> Iterator[str]:

@@ -27,6 +27,7 @@ INIT = "image: postgres, volumes: ['./init:/docker-entrypoint-initdb.d']"
             "valkey",
             {"memory_mb": 1024, "evict": True},
         ),
+        ("image: redis, volumes: ['./redis.conf:/etc/redis.conf']", "valkey", {}),
         ("image: acme/cache, x-freehold: {replace: valkey}", "valkey", {}),
     ],
 )
@@ -34,6 +35,9 @@ def test_a_replaced_store_needs_no_other_variables(
     shop: Shop, store: str, kind: str, options: dict[str, object]
 ) -> None:
     shop.write({"init/1.sql": "CREATE TABLE a ()", "init/README": "a"})
+    shop.write(
+        {"redis.conf": 'port 6379\n# loadmodule a\nnotify-keyspace-events ""\ncluster-enabled no\nlocale-collate ""'}
+    )
     found = shop.entries(
         f"web: {{image: app, environment: ['DATABASE_URL=a://db/a']}}, db: {{{store}}}, "
         "apart: {image: app, networks: [other]}, sql: {image: mariadb}"
@@ -56,13 +60,27 @@ def test_a_replaced_store_needs_no_other_variables(
         (INIT, "", "psql -c 'create user reader'", "needs a superuser"),
         (INIT, "", "psql -c 'CREATE EXTENSION plpython3u'", "needs a superuser"),
         (f"{INIT}, environment: [LABEL=a]", "", 'psql -c "SELECT $LABEL"', "container's variables"),
+        (INIT, "", "psql -c 'CREATE ROLE reader'", "needs a superuser"),
+        (INIT, "", "psql -c 'CREATE DATABASE other'", "needs a superuser"),
+        (INIT, "", "psql -c 'ALTER TABLE a OWNER TO postgres'", "needs a superuser"),
+        (INIT, "", "psql -c \"COMMENT ON EXTENSION plpgsql IS 'a'\"", "needs a superuser"),
+        (INIT, "", "psql -c 'CREATE SCHEMA a AUTHORIZATION postgres'", "needs a superuser"),
+        (INIT, "", "psql -c 'REVOKE ALL ON SCHEMA public FROM postgres'", "needs a superuser"),
+        (INIT, "", "psql -U postgres -f /seed/a.sql", "needs other files"),
+        (INIT, "", "pg_restore -d a /dump", "needs other files"),
+        pytest.param(INIT, "", "true\n" * 2**18, "too large", id="large"),
+        ("image: postgres, environment: [POSTGRES_INITDB_ARGS=--locale=C]", "", "", "sets locale"),
+        ("image: postgres", "environment: [DB_ADMIN_USER=postgres]", "", "application needs a superuser"),
+        ("image: postgres", "build: .", "", "database.yml names several"),
+        ("image: redis, command: --notify-keyspace-events Ex", "", "", "sets notify-keyspace-events"),
+        ("image: redis, volumes: ['./init/1.sh:/etc/redis.conf']", "", "# a\nport 6380", "another port"),
         (INIT, "", "curl example.com/?token=a", "has a secret"),
         ("image: rabbitmq", "environment: [MQ_HOST=db]", "", "from a URL"),
         ("image: rabbitmq", "environment: ['A=amqp://db'], command: celery worker", "", "quorum queues"),
     ],
 )
 def test_another_store_runs_as_its_container(shop: Shop, store: str, web: str, script: str, reason: str) -> None:
-    shop.write({"init/1.sh": script})
+    shop.write({"init/1.sh": script, "Dockerfile": "FROM a", "config/database.yml": "a:\n  migrations_paths: b"})
     store = (
         store.replace("volumes: [", "volumes: ['data:/data', ")
         if "volumes" in store
