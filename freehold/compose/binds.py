@@ -19,6 +19,8 @@ _FILE_NAME = re.compile(
     r"(?i)(\.(conf|cnf|cfg|ini|json|ya?ml|toml|xml|env|sh|sql|py|js|php|pem|crt|key|txt|template|db|sqlite3?|"
     r"properties)|(Caddy|Docker)file)$"
 )
+# Programs do not write to these.
+_ONLY_READ = re.compile(r"(?i)(\.(conf|cnf|sh|sql|py|js|rb|pem|crt|template)|Caddyfile)$")
 _DATABASE_FILE = re.compile(r"(?i)\.(db|sqlite3?)$")
 
 
@@ -75,7 +77,7 @@ def copies(service: Service, mount: Mount, writable: list[str]) -> list[files.Fi
             text = f"What it writes to {mount.target} is lost when it stops, because `{shown}` is only copied."
             if source.is_dir():
                 service.questions.append(f"{text} Is that right? Otherwise mount a named volume.")
-            else:
+            elif not _ONLY_READ.search(mount.source):
                 service.notes.append(f"volumes: {text}")
         return files.of_mount(service, mount)
     return []

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from ipaddress import IPv4Address
 
@@ -31,7 +31,7 @@ _PRIVATE_NAME = re.compile(r".*\.(internal|local|lan|home|corp|intranet|home\.ar
 _DOCKER_HOST = re.compile(r"(host|gateway)\.(docker|containers)\.internal|172\.17\.0\.1")
 
 
-def of(service: Service) -> list[str]:
+def of(service: Service, services: Sequence[Service]) -> list[str]:
     """Return its `egress`. A private address in it needs a grant, and the plan prints that line."""
     declared = Fields(service.document.content, "").below("networks")
     if all(declared.below(name).flag("internal") for name in service.networks):
@@ -44,7 +44,9 @@ def of(service: Service) -> list[str]:
         line = f"`x-freehold: {{egress: [{', '.join(USUAL)}, '%s:{port or 'PORT'}']}}`"
         if host in service.entry.get("calls", {}):
             continue
-        if _DOCKER_HOST.fullmatch(host):
+        if other := next((one.key for one in services if host in _addresses(one)), ""):
+            service.problems.append(f"environment: {name} has the address of {other}, which changes. Write its name.")
+        elif _DOCKER_HOST.fullmatch(host):
             service.problems.append(
                 f"environment: {name} names the machine that runs Docker. Give the server's address in your network."
             )
@@ -55,6 +57,11 @@ def of(service: Service) -> list[str]:
         elif _PRIVATE_NAME.fullmatch(host) or ("." in host and _is_database(port) and not _is_address(host)):
             service.notes.append(f"{name}: if that server is in a private network, set {line % 'ADDRESS'}.")
     return list(dict.fromkeys(found))
+
+
+def _addresses(service: Service) -> list[str]:
+    networks = service.fields.below("networks")
+    return [networks.below(name).text("ipv4_address") for name in networks.values]
 
 
 def _servers(variables: Mapping[str, str]) -> Iterator[tuple[str, str, int]]:

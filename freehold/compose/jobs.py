@@ -16,6 +16,11 @@ ENDS = re.compile(
         r"provision|flyway|liquibase|alembic|chown|fixtures|create-?(buckets?|db|site)|configurator"
     )
 )
+# Commands that end, and clients that the image of a store also has.
+_SHORT = re.compile(
+    r"\s*((\S*/)?(ba)?sh -\w*c\s+)?(\S*/)?(exit|true|echo|mkdir|chmod|cp|touch|mc|mongo(sh|import|restore)?|psql|mysql)"
+    r"(\s|$)"
+)
 STAYS = re.compile(
     _WORD.format(
         r"\w*server?|\w*work(er)?|\w*beat|crond?|schedul\w+|consumer?|sidekiq|[gu]v?unicorn|uvicorn|start|watch|dev|"
@@ -40,16 +45,27 @@ def find(project: Project, routed: Collection[Service]) -> None:
 def _serves(service: Service, project: Project) -> bool:
     is_checked = any(one.dependencies.get(service.key) == "service_healthy" for one in project.applications)
     has_ports = any(service.fields.values.get(key) for key in ("ports", "expose")) or "port" in service.entry
-    return is_checked or has_ports or (bool(known_images.store_port(service)) and not ENDS.search(service.key))
+    return is_checked or has_ports or _is_store(service)
+
+
+def _is_store(service: Service) -> bool:
+    is_client = ENDS.search(service.key) or _SHORT.match(_last_command(service))
+    return bool(known_images.store_port(service)) and not is_client
+
+
+def _last_command(service: Service) -> str:
+    """Return the command that decides whether a service ends: of `migrate && serve`, the second."""
+    return re.split(r"&&|;|\n", " ".join(service.words("entrypoint") + service.words("command")).strip("; \n"))[-1][
+        :1000
+    ]
 
 
 def _ends(service: Service) -> bool:
     condition = service.fields.below("deploy").below("restart_policy").text("condition")
     restart = condition or service.fields.text("restart")
-    # Of `migrate && serve`, the last command counts.
-    last = re.split(r"&&|;|\n", " ".join(service.words("entrypoint") + service.words("command")).strip("; \n"))[-1]
-    text = f"{service.key} {last[:1000]}".lower()
-    is_named, is_never_restarted = ENDS.search(text), restart in ("no", "none", "false")
+    last = _last_command(service)
+    text = f"{service.key} {last}".lower()
+    is_named, is_never_restarted = ENDS.search(text) or _SHORT.match(last), restart in ("no", "none", "false")
     if restart in ("always", "unless-stopped", "any") or (STAYS.search(text) and not ENDS.search(service.key)):
         return False
     if not is_named and not is_never_restarted:
@@ -63,7 +79,7 @@ def _ends(service: Service) -> bool:
 
 def after(service: Service, project: Project) -> list[str]:
     """Return the services that must be ready first, or as jobs must have ended."""
-    found = [one for one in project.applications if one.key in service.dependencies and one is not service]
+    found = [one for one in _awaited(service, project) if one is not service]
     if not service.is_job:
         # Compose starts them together, and the program waits or fails until the job has prepared its data.
         alike = [one for one in project.applications if one.is_job and one.source == service.source]
@@ -71,9 +87,17 @@ def after(service: Service, project: Project) -> list[str]:
     return list(dict.fromkeys(one.name for one in found))
 
 
+def _awaited(service: Service, project: Project) -> list[Service]:
+    """Return those in `depends_on`. A job also awaits the stores, since under Compose they start next to it."""
+    found = [one for one in project.applications if one.key in service.dependencies]
+    stores = [one for one in project.applications if service.is_job and not one.is_job and _is_store(one)]
+    # A store with dependencies could wait for the job.
+    return found + [one for one in stores if one.networks & service.networks and not one.dependencies]
+
+
 def _waits_for_its_image(job: Service, project: Project) -> bool:
-    """Return whether a job depends on a service with its image that is no job. It then has to come after that."""
-    reached, active = [job], project.active
+    """Return whether a job awaits a service with its image that is no job. It then has to come after that."""
+    reached = [job]
     for one in reached:
-        reached += [active[key] for key in one.dependencies if key in active and active[key] not in reached]
+        reached += [other for other in _awaited(one, project) if other not in reached]
     return any(one.source == job.source and not one.is_job for one in reached)

@@ -46,7 +46,8 @@ def published(service: Service) -> list[Port]:
         is_local = bool(one.text("host_ip").strip("0.:[]"))
         found.append(Port(number, one.text("published"), one.text("protocol") or "tcp", is_local))
     # A port that is also open for UDP belongs to another protocol, except for HTTP/3.
-    both = {one.number for one in found if one.protocol == "udp"} - set(USUAL)
+    udp, tcp = ({one.number for one in found if one.protocol == name} for name in ("udp", "tcp"))
+    both = (udp & tcp) - set(USUAL)
     return [replace(one, protocol="tcp+udp") if one.number in both else one for one in found]
 
 
@@ -79,8 +80,8 @@ def keys(service: Service) -> dict[str, Any]:
 
 
 def _would_pass(service: Service, path: str) -> bool:
-    """Return whether the platform's check would pass too. It sends another `Host`, and accepts no redirect."""
+    """Return whether the platform's check would pass too. It sends `Host: localhost`, and no other header."""
     test = " ".join(service.fields.below("healthcheck").texts("test"))
     allowed = [value for name, value in service.environment.items() if re.search("ALLOWED_?HOSTS$", name)]
-    is_refused = any(not {"*", service.name} & set(re.findall(r"[\w.*-]+", value)) for value in allowed)
-    return path != "/" and not is_refused and not re.search(r" (-[a-zA-Z]*[HuL]|--header|--user|--location)\b", test)
+    is_refused = any(not {"*", "localhost", ".localhost"} & set(re.findall(r"[\w.*-]+", value)) for value in allowed)
+    return path != "/" and not is_refused and not re.search(r" (-[a-zA-Z]*[Hu]|--header|--user)\b", test)

@@ -9,7 +9,7 @@ from freehold.compose.service import Service
 from freehold.compose.settings import COMMANDS
 
 LOCAL_URL = re.compile(
-    r"(?:http://|(?<![\w/.-]))(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1\])(?::([0-9]{1,5}))?(/[^\s'\"`|;&)#]*)?"
+    r"(?:http://|(?<![\w/.-]))(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1\])(?::([0-9]{1,5}))?(/[^\s'\"`|;&)#\\]*)?"
 )
 
 

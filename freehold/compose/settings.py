@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import re
 
 from freehold.compose.filled import Filled
@@ -23,13 +24,15 @@ IN_COMMAND = (
 def split(service: Service, *, has_files: bool = False) -> dict[str, str]:
     """Return the settings of a service, and put its other variables into its `secrets`.
 
-    With `has_files`, a value of several lines becomes an item of the entry's `files`.
+    With `has_files`, a value of several lines becomes an item of the entry's `files`. So does a secret with a name
+    that the vault lacks, such as db.password.
     """
     settings = {}
     for name, value in service.environment.items():
         looks_secret = SECRET_NAME.search(name) or SECRET_VALUE.search(value) or _has_secret_variable(value)
         # The vault has no names such as spring.profiles.active.
         is_secret = looks_secret or (isinstance(value, Filled) and re.fullmatch(service_secrets.NAME, name))
+        stored = _in_vault(name) if has_files else name
         if not re.fullmatch(SETTING, name):
             service.problems.append("environment: write each variable as NAME=value, without a space in the name.")
         elif re.search("[\r\n]", value) and (not has_files or PLACEHOLDER.search(value)):
@@ -37,20 +40,27 @@ def split(service: Service, *, has_files: bool = False) -> dict[str, str]:
         elif PLACEHOLDER.search(value) and _has_secret_variable(value):
             service.problems.append(f"environment: {name} has both a placeholder and a secret. Use two variables.")
         elif value and is_secret and not PLACEHOLDER.search(value):
-            service.secrets[name] = str(value)
-            if not re.fullmatch(service_secrets.NAME, name):
+            service.secrets[stored] = str(value)
+            if not re.fullmatch(service_secrets.NAME, stored):
                 service.problems.append(
-                    f"environment: rename {name}, because names in the vault have up to 100 letters, digits and _. "
-                    "If it is no secret, write its value into `environment`."
+                    f"environment: rename {name}, because it looks like a secret, and names in the vault have up to "
+                    "100 letters, digits and _."
                 )
             elif len(value.encode()) > service_secrets.MAX_BYTES:
                 service.problems.append(f"environment: {name} must have at most {service_secrets.MAX_BYTES} bytes.")
         else:
             settings[name] = value
-        if has_files and re.search("[\r\n]", value):
-            body = {"secret": name} if name in service.secrets else {"content": settings.pop(name, "")}
+        if has_files and (re.search("[\r\n]", value) or (stored != name and stored in service.secrets)):
+            body = {"secret": stored} if stored in service.secrets else {"content": settings.pop(name, "")}
             service.entry.setdefault("files", []).append({"path": f"/run/variables/{name}", "variable": name, **body})
     return settings
+
+
+def _in_vault(name: str) -> str:
+    """Return the name of a variable in the vault. One with dots or hyphens gets a checksum instead."""
+    if re.fullmatch(service_secrets.NAME, name) or not re.fullmatch(r"[A-Za-z_][\w.-]{0,80}", name, re.ASCII):
+        return name
+    return f"FILE_{re.sub('[.-]', '_', name).upper()}_{hashlib.sha256(name.encode()).hexdigest()[:6].upper()}"
 
 
 def _has_secret_variable(text: str) -> bool:

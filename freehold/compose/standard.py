@@ -34,7 +34,7 @@ CHECK_SECONDS, CHECKS = 30, 3
 def fill(project: Project) -> None:
     """Give the project its applications and stores."""
     for one in project.active.values():
-        one.outcome = known_images.needless(one)
+        one.outcome = known_images.needless(one) if program_keys.count(one) else "left out, because it has 0 replicas"
     proxied = proxies.replace(project)
     stores.replace(project)
     project.applications = list(project.active.values())
@@ -61,7 +61,7 @@ def _complete(service: Service, project: Project) -> None:
         "settings": settings.split(service, has_files=True),
     }
     service.entry |= {key: value for key, value in optional.items() if value}
-    service.entry["egress"] = egress.of(service)
+    service.entry["egress"] = egress.of(service, project.services)
     if not service.is_job:
         service.entry |= _replicas(service, project) | {"start_seconds": _start_seconds(service)}
     routes = service.entry["routes"]  # web.py has completed those of `x-freehold`

@@ -164,3 +164,9 @@ def test_the_docker_socket_is_left_out_after_a_question(shop: Shop) -> None:
     plan = shop.plan(mounting("/var/run/docker.sock:/var/run/docker.sock"))
     assert "without the Docker socket?" in said(plan, "question")
     assert not entries(plan)["web"].keys() & {"volumes", "files"}
+
+
+@pytest.mark.parametrize(("name", "is_noted"), [("state.json", True), ("start.sh", False)])
+def test_only_a_file_that_a_program_may_change_gets_a_note(shop: Shop, name: str, *, is_noted: bool) -> None:
+    shop.write({name: "a"})
+    assert ("is lost" in said(shop.plan(mounting(f"./{name}:/app/{name}")), "note")) == is_noted

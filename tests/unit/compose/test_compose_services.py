@@ -48,7 +48,10 @@ def test_the_defaults_are_those_of_compose(shop: Shop) -> None:
         ("healthcheck: {test: a, start_period: 10m, interval: 5s}", {"start_seconds": 615}),
         ("healthcheck: {test: 'curl --noproxy localhost localhost:81/up'}", {"health": "/up", "port": 81}),
         ("healthcheck: {test: 'curl -f localhost:81'}", {"health": None, "port": 81}),
-        ("healthcheck: {test: 'curl localhost/up'}, environment: [ALLOWED_HOSTS=localhost]", {"health": None}),
+        ("healthcheck: {test: 'curl localhost/up'}, environment: [ALLOWED_HOSTS=localhost]", {"health": "/up"}),
+        ("healthcheck: {test: 'curl 127.0.0.1/up'}, environment: [ALLOWED_HOSTS=127.0.0.1]", {"health": None}),
+        ("healthcheck: {test: 'curl -fL localhost/up'}", {"health": "/up"}),
+        (r"""healthcheck: {test: 'python -c "get(\"http://localhost/up\")"'}""", {"health": "/up"}),
         ("deploy: {replicas: 1}", {"singleton": True}),
         ("deploy: {replicas: 4}", {"singleton": None, "replicas": 2}),
         ("deploy: {mode: global}", {"singleton": None, "replicas": 1}),
@@ -71,6 +74,7 @@ def test_keys_are_mapped(shop: Shop, web: str, wanted: dict[str, object]) -> Non
         ("network_mode: host", "no access"),
         ("cap_add: [NET_ADMIN]", "NET_ADMIN"),
         ("volumes: ['/proc:/host/proc:ro']", "no access to /proc"),
+        ("healthcheck: {test: 'mongosh --eval rs.initiate()'}", "sets up the server"),
         ("command: run $TOKEN", "has a secret"),
         ("depends_on: [api]", "no service api"),
         ("environment: [DB_HOST=host.docker.internal]", "machine that runs Docker"),
@@ -89,6 +93,9 @@ def test_what_would_break_stops_the_deploy(shop: Shop, web: str, reason: str) ->
         ("init", "restart: on-failure", "", True, False),
         ("job", "restart: 'no', command: a", "", True, True),
         ("job", "x-freehold: {kind: job}", "", True, False),
+        ("job", "entrypoint: [sh, -c, 'sleep 5; mc mb a/b; exit 0;']", "", True, True),
+        ("job", "command: /bin/true", "", True, True),
+        ("job", "command: [sh, -c, 'mkdir /a && run']", "", False, False),
         ("job", "command: [sh, -c, './migrate && exec ./serve']", "", False, False),
         ("job", "restart: 'no', command: celery worker", "", False, False),
         ("job", "restart: 'no', expose: [80]", "", False, False),
@@ -108,6 +115,25 @@ def test_a_service_that_ends_is_a_job(shop: Shop, key: str, job: str, web: str, 
 def test_a_job_that_waits_for_its_application_closes_no_circle(shop: Shop) -> None:
     found = shop.entries("web: {image: app}, seed: {image: app, restart: 'no', depends_on: [web]}")
     assert (found["web"].get("after"), found["seed"]["after"]) == (None, ["shop-web"])
+
+
+def test_a_job_starts_after_the_stores_that_run_as_containers(shop: Shop) -> None:
+    found = shop.entries("db: {image: mongo}, rs: {image: mongo, restart: 'no', command: mongosh --host db a.js}")
+    assert (found["db"].get("after"), found["rs"]["kind"], found["rs"]["after"]) == (None, "job", ["shop-db"])
+
+
+def test_a_service_with_no_replicas_is_left_out(shop: Shop) -> None:
+    assert list(shop.entries("web: {image: app}, a: {image: a, scale: 0}, b: {image: b, deploy: {replicas: 0}}")) == [
+        "web"
+    ]
+
+
+def test_a_fixed_address_of_a_service_stops_the_deploy(shop: Shop) -> None:
+    plan = shop.plan(
+        "web: {image: app, environment: ['A=http://172.20.0.5:81']}, "
+        "api: {image: api, networks: {default: {ipv4_address: 172.20.0.5}}}"
+    )
+    assert ("A has the address of api" in said(plan, "STOP"), plan.grants) == (True, [])
 
 
 def test_services_call_those_on_their_networks_by_all_names(shop: Shop) -> None:
@@ -164,6 +190,12 @@ def test_names_of_variables_that_the_vault_lacks_are_settings(shop: Shop) -> Non
     shop.write({"a.env": "spring.profiles.active=prod"})
     entry = shop.entries("web: {image: app, env_file: a.env, environment: ['Logging:Level=Debug', 2FA=on]}")["web"]
     assert entry["settings"] == {"spring.profiles.active": "prod", "Logging:Level": "Debug", "2FA": "on"}
+
+
+def test_a_secret_can_have_dots_in_its_name(shop: Shop) -> None:
+    plan = shop.plan("web: {image: app, environment: {db.password: hunter2}}")
+    (file,) = entries(plan)["web"]["files"]
+    assert (file["variable"], plan.applications[0].secrets) == ("db.password", {file["secret"]: "hunter2"})
 
 
 def test_long_names_are_shortened_and_stay_apart(shop: Shop) -> None:

@@ -55,6 +55,11 @@ def test_the_domain_leads_to_the_web_application(shop: Shop, services: str, want
     assert {route["profile"] for one in entries(plan).values() for route in one["routes"]} == {"standard"}
 
 
+def test_the_plan_names_the_ports_that_stay_closed(shop: Shop) -> None:
+    plan = shop.plan("web: {image: app, ports: [80, 53, 53/udp, 67/udp]}")
+    assert "53/tcp+udp, 67/udp is not public" in said(plan, "note")
+
+
 def test_a_route_can_have_a_wildcard(shop: Shop) -> None:
     plan = shop.plan("web: {image: app, ports: [81], x-freehold: {routes: [{host: '*.example.com'}]}}")
     assert routes(plan) == ["*.example.com/ web:81"]
