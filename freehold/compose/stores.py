@@ -40,7 +40,7 @@ _SUPERUSER = re.compile(
 _OTHER_FILES = re.compile(
     rf"(?m)^[^#\n-]*{INIT}|\b(pg_restore|dirname)\b|^\s*\\(ir?|include|copy)\s|\bpsql\b.{{0,300}}\s(-f|--file|<)[ =]"
 )
-_ADMIN = re.compile(r"(?i)(POSTGRES|PG|DATABASE|DB)_(ADMIN|ROOT|SUPER)_?USER")
+_ADMIN = re.compile(r"(?i)(?<![a-z])(POSTGRES|PG|DATABASE|DB)_(ADMIN|ROOT|SUPER)_?USER")
 _EXTENSION = re.compile(r"(?i)create\s+extension\s+(?:if\s+not\s+exists\s+)?\\?\"?([\w-]+)")
 _CREATES = re.compile(
     r"(?i)\bdb:(create|setup)\b|createdb|\becto\.(create|setup)|database:create|db_create\b|create database"

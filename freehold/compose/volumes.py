@@ -149,6 +149,12 @@ def _of_folder(service: Service, mount: Mount) -> str:
             f"Start {mounts.shown(service, mount)} as an empty volume, without the files that it has here? If they are "
             "settings, mount it with `:ro`. If they are data, copy them in after the deploy (docs/how-to/volumes.md)."
         )
+    # Under Compose the folder has the owner that it has on the host, which is often the reason for `user`.
+    if is_new and not mount.is_read_only and service.fields.text("user").partition(":")[0] not in ("", "0", "root"):
+        service.notes.append(
+            "volumes: if the image has the mounted folder, a new volume gets its owner. If `user` cannot write there, "
+            "remove that key, or run `chown` in a job."
+        )
     return name
 
 

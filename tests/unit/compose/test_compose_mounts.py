@@ -170,3 +170,9 @@ def test_the_docker_socket_is_left_out_after_a_question(shop: Shop) -> None:
 def test_only_a_file_that_a_program_may_change_gets_a_note(shop: Shop, name: str, *, is_noted: bool) -> None:
     shop.write({name: "a"})
     assert ("is lost" in said(shop.plan(mounting(f"./{name}:/app/{name}")), "note")) == is_noted
+
+
+@pytest.mark.parametrize(("user", "is_noted"), [("1000:1000", True), ("0:0", False)])
+def test_a_folder_for_another_user_gets_a_note(shop: Shop, user: str, *, is_noted: bool) -> None:
+    plan = shop.plan(f"web: {{image: app, user: '{user}', volumes: ['./data:/data']}}")
+    assert ("gets its owner" in said(plan, "note")) == is_noted

@@ -96,6 +96,11 @@ def test_another_store_runs_as_its_container(shop: Shop, store: str, web: str, s
     assert reason in said(plan, "note")
 
 
+def test_the_root_user_of_another_store_keeps_no_container(shop: Shop) -> None:
+    found = shop.entries("db: {image: postgres}, web: {image: app, environment: [MONGO_INITDB_ROOT_USERNAME=a]}")
+    assert list(found) == ["web"]
+
+
 def test_of_two_valkeys_the_cache_runs_as_its_container(shop: Shop) -> None:
     web = shop.entries("web: {image: app}, cache: {image: redis}, queue: {image: redis}")["web"]
     assert (web["aliases"], web["calls"]["cache"]) == ({"valkey": ["queue"]}, "shop-cache")
