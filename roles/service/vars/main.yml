@@ -11,8 +11,8 @@ __service_placed: >-
   {{ __service_all | zip(__service_gateways) | map('combine') | selectattr('hosts', 'in', group_names)
      | freehold.platform.placed(groups, inventory_hostname, (__service_recorded | default({})).replicas | default({}),
               (__service_recorded | default({})).away | default([])) }}
-# Modules write their arguments to the journal, so they do not get the content of files.
-__service_here: "{{ __service_placed | map('combine', {'files': []}) | list }}"
+# Modules write their arguments to the journal, so they do not get the content of files and scripts.
+__service_here: "{{ __service_placed | map('freehold.platform.without_contents') | list }}"
 
 __service_schedules: >-
   {{ dict(__service_here | map(attribute='name') | zip(__service_here | map('freehold.platform.read_schedules'))) }}
@@ -164,7 +164,9 @@ __service_agent:
   zone: "{{ zone }}"
   metrics: "{{ topology_addresses[inventory_hostname] }}:{{ topology_host_proxy_metrics[inventory_hostname] }}"
   port: "{{ topology_ports.replicas }}"
-  checks_port: "{{ (topology_ports | freehold.platform.with_ports).replica_checks }}"
+  checks_port: >-
+    {{ (topology_ports | freehold.platform.with_ports).replica_checks
+       if __service_all | selectattr('is_called') else 0 }}
   socket: "{{ __service_platform.socket }}"
   ready_seconds: "{{ service_ready_seconds }}"
   lock_seconds: "{{ __service_lock_seconds }}"
