@@ -51,6 +51,19 @@ def _backups(inventory: str, as_json: bool) -> int:
     "restore",
     params=[
         Option(["--to"], example="2027-01-05 14:30", help="Time, by default in your zone."),
+        Option(
+            ["--service"],
+            type=Text("name", f"({NAME_PATTERN})?", "be the name of a service, such as shop"),
+            example="shop",
+            is_usual=False,
+            help="Replace only the database of this service. All others keep running.",
+        ),
+        Option(
+            ["--undo"],
+            example="shop_until_20270105_150000",
+            is_usual=False,
+            help="Put back this database, which a restore of the service has replaced.",
+        ),
         Option(["--in-place"], is_flag=True, help="Replace the running databases."),
         Option(
             ["--valkey"],
@@ -79,7 +92,8 @@ def _backups(inventory: str, as_json: bool) -> int:
             type=OneOf("what", lambda: ("copy", "old")),
             example="copy",
             is_usual=False,
-            help="Only delete the copy (copy), or the data folders from before restores and upgrades (old).",
+            help="Only delete the copy (copy), or the data folders from before restores and upgrades (old). "
+            "With a service, old means its replaced databases.",
         ),
         CONFIRM,
         INVENTORY,
@@ -89,6 +103,8 @@ def _restore(
     *,
     inventory: str,
     to: str,
+    service: str,
+    undo: str,
     in_place: bool,
     valkey: str,
     volume: str,
@@ -97,9 +113,16 @@ def _restore(
     remove: str,
     confirm: str,
 ) -> None:
-    """Restore PostgreSQL to a point in time, as a read-only copy or in place."""
+    """Restore PostgreSQL to a point in time, as a read-only copy, in place, or only the database of one service."""
     from freehold.operations.backup import restore
 
+    if service or undo:
+        if in_place or valkey or volume or host:
+            raise click.UsageError("A service's database is restored alone. Leave out the options of other restores.")
+        _restore_service(
+            inventory=inventory, service=service, to=to, undo=undo, remove=remove, place=place, confirm=confirm
+        )
+        return
     if bool(to) == bool(remove):
         raise click.UsageError("Give either a time, or what to remove.")
     if valkey and (remove or host):
@@ -116,6 +139,23 @@ def _restore(
         restore.in_place(inventory, restore.moment(to), place, confirm)
     else:
         restore.copy(inventory, restore.moment(to), place, host)
+
+
+def _restore_service(
+    *, inventory: str, service: str, to: str, undo: str, remove: str, place: str, confirm: str
+) -> None:
+    from freehold.operations.backup import restore, service_database
+
+    if not service:
+        raise click.UsageError("To undo a restore, also name its service.")
+    if sum(map(bool, (to, undo, remove))) != 1 or remove == "copy" or (place and not to):
+        raise click.UsageError("For a service, give either a time, or what to undo, or remove old.")
+    if to:
+        service_database.restore(inventory, service, restore.moment(to), place, confirm)
+    elif undo:
+        service_database.undo(inventory, service, undo, confirm)
+    else:
+        service_database.remove(inventory, service, confirm)
 
 
 @COMMANDS.command(

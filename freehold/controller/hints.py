@@ -11,6 +11,8 @@ import click
 MAKE = "make"
 # These have no `--name` on the command line. tests/unit/commands/test_cli.py compares each hint with its command.
 ARGUMENTS = frozenset({"action", "host", "image", "secret", "service"})
+# Except with these commands.
+OPTIONS = frozenset({("restore", "service")})
 
 
 def hint(command: str, /, **values: str | bool) -> str:
@@ -31,5 +33,6 @@ def hint(command: str, /, **values: str | bool) -> str:
         elif value is True:
             words.append(option)
         else:
-            words.append(value if name in ARGUMENTS else f"{option} {shlex.quote(value)}")
+            is_argument = name in ARGUMENTS and (command, name) not in OPTIONS
+            words.append(value if is_argument else f"{option} {shlex.quote(value)}")
     return " ".join(words)

@@ -142,14 +142,18 @@ def show(inventory: str, *, as_json: bool) -> int:
             part: moment for (part, at), moment in done if at == name and part not in ("database", "test")
         }
     folders = {host: answer["folders"] for host, answer in answers.items() if answer["folders"]}
+    # A host that has not been converged since an upgrade lists none.
+    databases = {one["name"]: one["bytes"] for answer in answers.values() for one in answer.get("databases", [])}
     gap, protection = recovery_sheet.gap(backups.variables), backups.protection()
     if as_json:
         shown = {"complete": not gap, "protection": asdict(protection), "places": places, "folders": folders}
-        print(json.dumps(shown, indent=2))
+        print(json.dumps(shown | {"databases": databases}, indent=2))
     else:
         console.print(_table(places))
         for host, found in folders.items():
             print(f"Restores and upgrades have left on {host}: {', '.join(found)}")
+        for name, size in databases.items():
+            print(f"A restore has left the database {name} ({decimal(size)})")
         if backups.variables["backup_offsite"]:
             print(protection)
         if gap:

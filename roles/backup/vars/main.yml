@@ -42,6 +42,7 @@ __backup_settings:
   data_dir: "{{ __backup_data_dir }}"
   bin_dir: "/usr/lib/postgresql/{{ __backup_version }}/bin"
   port: "{{ topology_ports.postgres | int }}"
+  pooler_port: "{{ topology_ports.pgbouncer | int }}"
   scope: "{{ patroni_scope | default('freehold') }}"
   etcd: "{{ __backup_etcd if __backup_has_database else {} }}"
   rabbitmq: "{{ __backup_rabbitmq if __backup_has_database else {} }}"

@@ -209,6 +209,7 @@ __patroni_connections: >-
 __patroni_quota:
   socket: /var/run/postgresql
   port: "{{ topology_ports.postgres | int }}"
+  pooler_port: "{{ topology_ports.pgbouncer | int }}"
   data_dir: "{{ __patroni_data_dir }}"
   run_dir: /run/database-quota
   monitor: "{{ __patroni_monitor_user }}"

@@ -20,7 +20,10 @@ from tests.support import agent, plugins
 
 ROLE, CONFIG = ROOT / "roles/backup", "/etc/freehold/backup"
 PROGRAMS, DATA = "/usr/lib/postgresql/17/bin", "/var/lib/postgresql/17/main"
-PACKAGES = ("ca-certificates", "curl", "etcd-client", "pgbackrest", "postgresql-17", "rclone", "socat", "zstd")
+PACKAGES = (
+    *("ca-certificates", "curl", "etcd-client", "pgbackrest", "postgresql-17", "rclone", "socat", "zstd"),
+    *("pgbouncer", "python3-psycopg2"),
+)
 # The buckets of the platform are on the same server as the off-site storage.
 OWN_BUCKETS = ("backups", "pictures")
 
@@ -78,6 +81,7 @@ class Host:
         templates.filters["combine"] = lambda one, other: one | other
         settings = {"host": "node1", "key": "key", "places": ["offsite"], "servers": places["servers"], "port": 5432}
         settings |= {"buckets": ["pictures"], "keep_days": 14, "full_days": 7, "data_dir": DATA, "bin_dir": PROGRAMS}
+        settings |= {"pooler_port": 6432}
         files = {file["dest"]: file["content"] for file in places["files"]} | {
             f"{CONFIG}/settings.json": json.dumps(settings),
             f"{CONFIG}/rclone.conf": templates.get_template("rclone.conf.j2").render(variables),

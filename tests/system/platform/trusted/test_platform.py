@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import json
+import shlex
 from collections.abc import Iterator
+from datetime import UTC, datetime
 
 import pytest
 
@@ -72,6 +74,29 @@ def test_the_host_and_another_service_do_not_get_in(site: Site, port: int) -> No
         site.ask(host, "python3 -", connect)
     with pytest.raises(HostError, match="timed out"):
         site.ask(host, "sudo podman exec --interactive orders-api-1 python3 -", connect)
+
+
+def test_its_database_goes_back_alone_and_that_can_be_undone(site: Site) -> None:
+    """tests/integration/servers/test_service_restore.py has the details."""
+    done = 'freehold_backup_done_timestamp_seconds{part="database"}'
+    watch.wait_for(lambda: [] if watch.query(site, done) else ["no backup yet"])
+    moment, confirm = datetime.now(UTC).isoformat(" "), f"--confirm={site.inventory}"
+    site.sql("ALTER TABLE seen RENAME TO migrated", NAME)
+    standby = next(host for host in site.groups["data"] if host != site.primary())
+    site.ask(standby, f"sudo systemd-run --collect --unit=reader --uid=postgres psql -c 'SELECT pg_sleep(600)' {NAME}")
+
+    printed = freehold("restore", f"--service={NAME}", f"--to={moment}", confirm, seconds=300)
+    works(site, site.groups["app"])
+    watch.wait_for(lambda: site.ask(standby, "systemctl list-units --plain --no-legend reader.service").splitlines())
+    assert converge() == set()
+    (kept,) = json.loads(freehold("backups", "--json"))["databases"]
+    assert f"--undo {kept}" in printed
+
+    printed = freehold("restore", f"--service={NAME}", f"--undo={kept}", confirm)
+    site.sql("ALTER TABLE migrated RENAME TO seen", NAME)
+    works(site, site.groups["app"])
+    freehold(*shlex.split(printed.rpartition(": freehold ")[2]), confirm)
+    assert site.sql("SELECT count(*) FROM pg_database WHERE datname ~ '_until_'") == [["0"]]
 
 
 def test_it_survives_a_power_cut_of_the_primary(site: Site) -> None:

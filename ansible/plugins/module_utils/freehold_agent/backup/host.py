@@ -7,7 +7,7 @@ import json
 import os
 import socket
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import cache
 from pathlib import Path
@@ -17,6 +17,7 @@ CONFIG, STATE = Path("/etc/freehold/backup"), Path("/var/lib/freehold-backup")
 # Exists during a disaster recovery. A backup would replace good data at the off-site storage with what is here so far.
 RECOVERING = STATE / "recovering"
 OWN, OFFSITE = "buckets", "offsite"
+_SESSION = "-c standard_conforming_strings=on -c statement_timeout=0"
 _RCLONE = ("rclone", "--contimeout=15s", "--low-level-retries=3", "--retries=2", "--buffer-size=1M")
 
 
@@ -59,10 +60,15 @@ def last_lines(text: str) -> str:
     return " ".join(" ".join(text.strip().splitlines()[-8:]).split())[-1500:]
 
 
-def sql(statement: str, port: int = 0) -> str:
-    """Return the answer of a PostgreSQL on this host."""
+def sql(statement: str, port: int = 0, database: str = "postgres", search_path: str = "pg_catalog,pg_temp") -> str:
+    """Return the answer of a PostgreSQL on this host. By default, names never mean objects of a service."""
     options = ["--no-psqlrc", "--quiet", "--tuples-only", "--no-align", "--set=ON_ERROR_STOP=1"]
-    return run("psql", *options, f"--port={port or settings()['port']}", "postgres", stdin=statement, as_postgres=True)
+    session = {
+        "PGDATABASE": database,
+        "PGCLIENTENCODING": "UTF8",
+        "PGOPTIONS": f"{_SESSION} -c search_path={search_path}",
+    }
+    return run("psql", *options, f"--port={port or settings()['port']}", stdin=statement, as_postgres=True, env=session)
 
 
 def primary_timeline() -> int:
@@ -119,8 +125,12 @@ def names(folder: str) -> list[str]:
 
 
 @contextmanager
-def locked(name: str) -> Iterator[None]:
+def locked(name: str, on_wait: Callable[[], object] = tuple) -> Iterator[None]:
     """Wait until no other process of this host does the same work."""
     with (STATE / f"{name}.lock").open("w") as file:
-        fcntl.flock(file, fcntl.LOCK_EX)
+        try:
+            fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            on_wait()
+            fcntl.flock(file, fcntl.LOCK_EX)
         yield

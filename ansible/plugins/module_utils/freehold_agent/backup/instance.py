@@ -14,7 +14,7 @@ from ..waiting import attempts
 from .host import CONFIG, STATE, BackupError, last_lines, pgbackrest, run, settings, sql
 
 # By name, what is added to the port of the running database.
-PORTS = {"copy": 1, "test": 2, "restored": 3}
+PORTS = {"copy": 1, "test": 2, "restored": 3, "service": 4}
 # A server that replays WAL needs at least the limits of the one that wrote it. By their names in pg_controldata.
 LIMITS = {
     "max_connections": "max_connections",
@@ -34,12 +34,22 @@ def live() -> Path:
     return Path(settings()["data_dir"])
 
 
-def check_space(backup: dict[str, Any]) -> None:
-    """Raise BackupError unless this host has room for a backup next to its database."""
+def check_space(backup: dict[str, Any], more_bytes: int = 0) -> None:
+    """Raise BackupError unless this host has room for a backup, and for some more, next to its database."""
     folder = next(parent for parent in live().parents if parent.exists())
-    needed, free = backup["info"]["size"] * 11 // 10 + SPARE_BYTES, shutil.disk_usage(folder).free
+    needed, free = backup["info"]["size"] * 11 // 10 + more_bytes + SPARE_BYTES, shutil.disk_usage(folder).free
     if free < needed:
         raise BackupError(f"A restore needs {needed >> 20} MB in {folder}, but only {free >> 20} MB are free.")
+
+
+def lack_of_space() -> str:
+    """Return why a restore that is under way must stop, or an empty text."""
+    if (free := shutil.disk_usage(live().parent).free) >= LEAST_BYTES:
+        return ""
+    return (
+        f"The restore was stopped, because only {free >> 20} MB were left in {live().parent}. "
+        "Make room there, and try again."
+    )
 
 
 class Instance:
@@ -123,11 +133,8 @@ class Instance:
 
     def _has_replayed(self, *, pauses: bool) -> bool:
         """Raise BackupError before the disk is full. The size of a backup does not tell how much its WAL adds."""
-        if (free := shutil.disk_usage(self.folder).free) < LEAST_BYTES:
-            raise BackupError(
-                f"The restore was stopped, because only {free >> 20} MB were left in {self.folder.parent}. "
-                "Make room there, and try again."
-            )
+        if problem := lack_of_space():
+            raise BackupError(problem)
         return self._has_paused() if pauses else self._is_primary()
 
     def _runs(self) -> bool:
@@ -147,10 +154,14 @@ class Instance:
         found = re.search("last completed transaction was at log time (.+)", self._said())
         return found[1] if found else "the end of the backup"
 
-    def finish(self) -> None:
-        """End the replay and stop, so that Patroni can start the folder as a primary."""
+    def promote(self) -> None:
+        """End the replay. This rolls back the transactions that were open at that time, and releases their locks."""
         sql("SELECT pg_wal_replay_resume() WHERE pg_is_in_recovery()", self.port)
         self._wait(self._is_primary)
+
+    def finish(self) -> None:
+        """End the replay and stop, so that Patroni can start the folder as a primary."""
+        self.promote()
         for name in ("restore_command", "recovery_target_time", "recovery_target_timeline", "recovery_target_action"):
             sql(f"ALTER SYSTEM RESET {name}", self.port)
         run("systemctl", "stop", self._unit)

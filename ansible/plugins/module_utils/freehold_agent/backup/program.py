@@ -11,7 +11,8 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 
-from . import files, protection, repository, restores, rewind, schedule, upgrades, valkeys
+from . import files, one_database, protection, repository, restores, rewind, schedule, upgrades, valkeys
+from .catalogue import Database
 from .host import OFFSITE, RECOVERING, BackupError, pgbackrest, primary_timeline, rclone_for_operator, settings
 from .instance import Instance
 
@@ -48,11 +49,12 @@ def _place(place: str) -> dict[str, Any]:
 
 
 def _list() -> dict[str, Any]:
-    folders = [*Instance("copy").folders(), *Instance("restored").folders(), *restores.old_folders()]
+    folders = [folder for name in ("copy", "restored", "service") for folder in Instance(name).folders()]
     return {
         "places": {place: _place(place) for place in settings()["places"] if settings()["has_database"]},
         "done": {key: entry.get("done", 0) for key, entry in schedule.record({}).items()},
-        "folders": [str(folder) for folder in folders],
+        "folders": [str(folder) for folder in (*folders, *restores.old_folders())],
+        "databases": one_database.left() if primary_timeline() else [],
     }
 
 
@@ -74,6 +76,11 @@ def main() -> int | str:
         "restore-set-aside": restores.set_aside,
         "restore-go-live": restores.go_live,
         "restore-valkey": lambda: valkeys.restore(given.name, given.to, places),
+        "database-list": one_database.left,
+        "database-check": lambda: one_database.check(given.database, given.to, places, given.room),
+        "database-load": lambda: one_database.load(given.database, given.to, places, given.room),
+        "database-swap": lambda: one_database.swap(given.database, given.oid),
+        "database-remove": lambda: one_database.remove(given.database),
         "remove-old": restores.remove_old,
         "upgrade-wait": upgrades.wait_for_wal,
         "upgrade-abandon": upgrades.drop_wal,
@@ -93,6 +100,9 @@ def main() -> int | str:
     parser.add_argument("--timer", action="store_true", help="do only what is due, and print lines for the journal")
     parser.add_argument("--to", type=float, default=0, help="time to restore, in seconds since 1970")
     parser.add_argument("--name", default="", help="the Valkey to restore")
+    parser.add_argument("--database", type=lambda text: Database(**json.loads(text)), help="that of a service, in JSON")
+    parser.add_argument("--room", type=json.loads, default={}, help="free bytes by standby, in JSON")
+    parser.add_argument("--oid", type=int, help="number of the database that takes its place")
     parser.add_argument("--place", choices=["", *settings()["places"]], help="restore only from this place")
     try:
         if sys.argv[1:2] == ["rclone"]:

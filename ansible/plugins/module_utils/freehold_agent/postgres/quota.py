@@ -30,6 +30,7 @@ from typing import Any
 import psycopg2
 from psycopg2 import sql
 
+from .. import replaced_databases
 from ..files import replace
 from ..processes import exit_on
 
@@ -107,6 +108,7 @@ class Watch:
             ((is_standby,),) = _rows(cursor, "SELECT pg_is_in_recovery()")
             if not is_standby:
                 self._release_unlisted(cursor)
+            self._leave_replaced(cursor)
             lines = []
             for one in (one for one in self._databases if one.name in sizes):
                 was_stopped, size = any(self._roles(cursor, one).values()), sizes[one.name]
@@ -127,6 +129,16 @@ class Watch:
                     facts = f"{size // MB} MB, quota {one.quota_mb or 'none'}, {disk.free // MB} MB of the disk free"
                     print(f"<4>{'Stopped' if is_stopped else 'Started'} {one.name}: {facts}")
         replace(self._metrics_file, "".join(lines))
+
+    def _leave_replaced(self, cursor: Any) -> None:  # noqa: ANN401
+        """End the sessions in databases that a restore has replaced. On a standby, they outlast the change of name."""
+        query = (
+            "SELECT regexp_replace(d.datname, %s, ''), array_agg(pid) FROM pg_stat_activity, pg_database d "
+            "WHERE d.oid = datid AND d.datname ~ %s AND NOT datallowconn AND usesysid IS NOT NULL GROUP BY 1"
+        )
+        for name, processes in _rows(cursor, query, *[f"{replaced_databases.SUFFIX}$"] * 2):
+            _end(cursor, processes)
+            replaced_databases.close_clients(self._settings["pooler_port"], name)
 
     def _release_unlisted(self, cursor: Any) -> None:  # noqa: ANN401
         """Let in the locked-out roles that the settings do not list, such as one that has got a second database."""
