@@ -1,4 +1,4 @@
-"""`freehold deploy` for a Compose file: plan, ask, build, write the inventory, converge."""
+"""`freehold deploy` for a Compose file: plan, ask, build and push, write the inventory, converge."""
 
 from __future__ import annotations
 
@@ -14,11 +14,12 @@ from freehold.compose import choice, document, images, origin, record, report, v
 from freehold.compose.inventory import Inventory
 from freehold.compose.plan import Plan, make
 from freehold.compose.service import Source
-from freehold.controller import links, playbooks, prerequisites
+from freehold.controller import engine, links, playbooks, prerequisites, registries
 from freehold.controller.hints import hint
-from freehold.controller.progress import phase
+from freehold.controller.progress import notes, phase
 from freehold.errors import UserError
 from freehold.locks import locked
+from freehold.operations.deploys import publishing
 from freehold.operations.platform import converge
 from freehold.operations.services import service_secrets
 from freehold.service_data import secret_versions
@@ -52,7 +53,7 @@ def run(inventory: str, places: Sequence[Path], *, domain: str = "", check: bool
     state = playbooks.state_folder(inventory)
     folder = state / "compose" / plan.project
     with locked(folder.parent / ".lock"):
-        saved = _save_images(plan, state, folder)
+        saved = _publish_images(inventory, plan, state)
         first, plan = plan, make(files, known, domain, {key: image.declared for key, image in saved.items()})
         if report.differs(first, plan):
             print("The images declare volumes or ports, which change the plan.")
@@ -60,11 +61,10 @@ def run(inventory: str, places: Sequence[Path], *, domain: str = "", check: bool
             if not yes:
                 _ask([one for one in plan.questions if one not in first.questions])
         for one in plan.applications:
-            one.entry["image"] = f"{plan.project}@{saved[one.key].digest}"
-            one.entry["archive"] = record.archive(saved[one.key].archive.relative_to(state))
+            one.entry["image"] = saved[one.key].name
         _record(inventory, plan, file, is_validated=record.read(file) == known.projects)
         converge.converge(inventory, rerun=[one.name for one in plan.applications if one.is_job])
-        for old in set(folder.glob("*.tar")) - {image.archive for image in saved.values()}:
+        for old in folder.glob("*.tar"):  # 0.1.0 kept archives
             old.unlink()
     _link(inventory, places[0], plan.project)
     print(f"Deployed {plan.project}. Commit {paths.short(file)}. Next: {hint('status', inventory=inventory)}")
@@ -109,14 +109,26 @@ def _record(inventory: str, plan: Plan, file: Path, *, is_validated: bool) -> No
         service_secrets.store(inventory, gone, secret_versions.REMOVED)
 
 
-def _save_images(plan: Plan, state: Path, folder: Path) -> dict[str, images.Image]:
-    """Return the image of each service. Services with the same source share one."""
-    saved: dict[Source, images.Image] = {}
-    for one in plan.applications:
-        if one.source not in saved:
-            with phase(f"image {one.name}") as current:
-                prerequisites.ensure({"podman": "podman"}, current, state / "log/prerequisites.log")
-                saved[one.source] = images.save(
-                    one.source, one.name, folder, current, state / f"log/image-{one.name}.log"
-                )
-    return {one.key: saved[one.source] for one in plan.applications}
+def _publish_images(inventory: str, plan: Plan, state: Path) -> dict[str, images.Image]:
+    """Return the image of each service, once the registries have it."""
+    try:
+        return _build_and_push(inventory, plan, state)
+    except registries.NotInstalledError as error:
+        notes.print(f"{error} Running it now.")
+    converge.converge(inventory)
+    return _build_and_push(inventory, plan, state)
+
+
+def _build_and_push(inventory: str, plan: Plan, state: Path) -> dict[str, images.Image]:
+    """Services with the same source share one image."""
+    pushed: dict[Source, images.Image] = {}
+    with publishing.opened(inventory) as target:
+        for one in plan.applications:
+            if one.source not in pushed:
+                with phase(f"image {one.name}") as current:
+                    if engine.program() == engine.PODMAN:
+                        prerequisites.ensure({"podman": "podman"}, current, state / "log/prerequisites.log")
+                    log = state / f"log/image-{one.name}.log"
+                    local = images.fetch(one.source, one.name, target.architecture(), current, log)
+                    pushed[one.source] = images.publish(target, plan.project, local, current)
+    return {one.key: pushed[one.source] for one in plan.applications}

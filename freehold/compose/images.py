@@ -1,36 +1,36 @@
-"""Build or pull the image of a service with Podman, and save it as an OCI archive."""
+"""Build or pull the image of a service with Podman or Docker, and bring it to the registries."""
 
 from __future__ import annotations
 
-import json
 import os
+import platform
 import re
-import subprocess
-import tarfile
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
-from tempfile import TemporaryDirectory
-from typing import Any
 
 from freehold.compose.build_context import files_of_variables
 from freehold.compose.service import Declared, Service, Source
 from freehold.compose.settings import SECRET_NAME, SECRET_VALUE
+from freehold.controller import engine
 from freehold.controller.progress import CommandError, Phase
 from freehold.errors import UserError
+from freehold.operations.deploys.publishing import Target
+from freehold.service_data import image_names
 
 # Podman gets a build argument with a secret in its own environment. With a name such as PATH or LD_PRELOAD, the file
 # would choose a program that runs on the controller.
 ADDRESS_NAME = re.compile(r"(UR[LI]S?|PROXY|REGISTRY|REPO|REPOSITORY|INDEX|MIRROR)\Z", re.IGNORECASE)
 PODMAN_NAME = re.compile(r"\A_?(BUILDAH|CONTAINERS?|PODMAN)_|ASKPASS")
+DOCKER_NAME = re.compile(r"\A(DOCKER|BUILDX|BUILDKIT|EXPERIMENTAL_BUILDKIT)_")
 
 
 @dataclass(frozen=True)
 class Image:
-    """A saved image, and what it declares."""
+    """An image in the registries as REPOSITORY@DIGEST, and what it declares."""
 
-    digest: str
-    archive: Path
+    name: str
     declared: Declared
 
 
@@ -75,10 +75,12 @@ def _hidden(source: Source) -> dict[str, str]:
     return {key: value for key, value in source.arguments if SECRET_NAME.search(key) or SECRET_VALUE.search(value)}
 
 
-def save(source: Source, name: str, folder: Path, current: Phase, log: Path) -> Image:
-    """Build or pull an image, and save it in a folder under its digest."""
+def fetch(source: Source, name: str, architecture: str, current: Phase, log: Path) -> str:
+    """Build or pull an image for an architecture, unless the file names one. Return its name in the engine."""
     try:
-        local = _build(source, name, current, log) if source.context else _pull(source, current, log)
+        if source.context:
+            return _build(source, name, architecture, current, log)
+        return _pull(source, architecture, current, log)
     except CommandError as error:
         if "short-name" not in str(error):
             raise
@@ -86,39 +88,56 @@ def save(source: Source, name: str, folder: Path, current: Phase, log: Path) -> 
             f"{error}\nWrite the image's registry before its name, or set unqualified-search-registries in "
             "~/.config/containers/registries.conf."
         ) from None
-    folder.mkdir(parents=True, exist_ok=True)
-    with TemporaryDirectory(dir=folder) as temporary:
-        file = Path(temporary) / "image.tar"
-        current.run(["podman", "save", "--format=oci-archive", f"--output={file}", local], log.with_suffix(".save.log"))
-        with tarfile.open(file) as archive:
-            digest = _member(archive, "index.json")["manifests"][0]["digest"]
-            config = _member(archive, _member(archive, digest)["config"]["digest"])
-        folders, ports = (config.get("config", {}).get(key) or {} for key in ("Volumes", "ExposedPorts"))
-        numbers = (int(found[1]) for one in ports if (found := re.fullmatch(r"(\d+)(/tcp)?", one)))
-        declared = Declared(tuple(one.rstrip("/") for one in folders), tuple(numbers))
-        return Image(digest, file.replace(folder / f"{digest.removeprefix('sha256:')}.tar"), declared)
 
 
-def _build(source: Source, name: str, current: Phase, log: Path) -> str:
-    tag = f"localhost/freehold-compose/{name}"
-    hidden = _hidden(source)
-    arguments = [f"--build-arg={key}" + ("" if key in hidden else f"={value}") for key, value in source.arguments]
-    # In the OCI format, Podman ignores SHELL and ONBUILD.
-    command = ["podman", "build", "--format=docker", f"--tag={tag}", *source.options, *arguments, str(source.context)]
-    current.run(command, log, env=os.environ | hidden)
+def publish(target: Target, project: str, local: str, current: Phase) -> Image:
+    """Bring an image of the engine to the registries."""
+    found = target.publish(project, local, current)
+    numbers = (int(port[1]) for one in found.ports if (port := re.fullmatch(r"(\d+)(/tcp)?", one)))
+    return Image(found.name, Declared(tuple(one.rstrip("/") for one in found.volumes), tuple(numbers)))
+
+
+def _options(source: Source, architecture: str, *, is_usual: bool) -> list[str]:
+    """Return the options with the hosts' platform. That is left out if possible, because it makes Podman pull."""
+    is_named = any(one.startswith("--platform=") for one in source.options)
+    return [*source.options, *([] if is_named or is_usual else [f"--platform=linux/{architecture}"])]
+
+
+def _is_native(architecture: str) -> bool:
+    return image_names.architecture(platform.machine()) == architecture
+
+
+def _build(source: Source, name: str, architecture: str, current: Phase, log: Path) -> str:
+    assert source.context is not None
+    tag, hidden = f"localhost/freehold-compose/{name}", _hidden(source)
+    options = _options(source, architecture, is_usual=_is_native(architecture))
+    options += [f"--build-arg={key}" + ("" if key in hidden else f"={value}") for key, value in source.arguments]
+    if (program := engine.program()) == engine.DOCKER:
+        _check_for_docker(source.context, hidden)
+        options = ["--pull" if one == "--pull-always" else one for one in options]
+    else:
+        options.append("--format=docker")  # in the OCI format, Podman ignores SHELL and ONBUILD
+    current.run([program, "build", f"--tag={tag}", *options, str(source.context)], log, env=os.environ | hidden)
     return tag
 
 
-def _pull(source: Source, current: Phase, log: Path) -> str:
-    exists = subprocess.run(["podman", "image", "exists", source.image], capture_output=True, check=False)
-    if exists.returncode or source.always_pull or source.options:
-        current.run(["podman", "pull", *source.options, source.image], log)
-    # By its ID, since an archive cannot have a name with a digest.
-    current.run(["podman", "image", "inspect", "--format={{.Id}}", source.image], log)
-    return log.read_text(encoding="utf-8").split()[-1]
+def _check_for_docker(context: Path, hidden: dict[str, str]) -> None:
+    """Refuse a build that is only safe with Podman."""
+    if names := [name for name in hidden if DOCKER_NAME.search(name)]:
+        raise UserError(
+            f"build.args: {names[0]} looks like a secret, and its name could be a setting of Docker on this machine. "
+            "Use a name such as BUILD_SECRET or PACKAGES_URL."
+        )
+    podmans, dockers = context / ".containerignore", context / ".dockerignore"
+    if podmans.is_file() and not (dockers.is_file() and dockers.read_bytes() == podmans.read_bytes()):
+        raise UserError(f"Docker does not read {podmans}, and would copy what it excludes. Rename it to .dockerignore.")
 
 
-def _member(archive: tarfile.TarFile, name: str) -> dict[str, Any]:
-    file = archive.extractfile(name.replace("sha256:", "blobs/sha256/"))
-    assert file is not None
-    return dict(json.load(file))
+def _pull(source: Source, architecture: str, current: Phase, log: Path) -> str:
+    has = ""
+    with suppress(UserError):  # if the engine does not run, the pull reports that
+        has = engine.inspect(source.image).architecture
+    if has != architecture or source.always_pull or source.options:
+        options = _options(source, architecture, is_usual=_is_native(architecture) and has in {"", architecture})
+        current.run([engine.program(), "pull", *options, source.image], log)
+    return source.image

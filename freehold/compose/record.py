@@ -43,11 +43,6 @@ def file_of(inventory: str) -> Path:
     return paths.inventory(inventory) / "group_vars/all/compose.yml"
 
 
-def archive(below_state: Path) -> str:
-    """Return the `archive` of an entry. It is empty for other operators, who use the image in the registries."""
-    return f"{{{{ query('ansible.builtin.fileglob', topology_state_dir ~ '/{below_state}') | join }}}}"
-
-
 class _Loader(yaml.SafeLoader):
     """Also reads the texts that are marked for Ansible."""
 
@@ -88,7 +83,7 @@ def changed(
     assert root is not None
     for _, listed in root.value[0][1].value:
         for key, value in (pair for entry in listed.value for pair in entry.value):
-            if key.value == "archive":  # the only template, and never a user's text
+            if key.value == "archive":  # a template that 0.1.0 wrote, and never a user's text
                 value.tag, value.style = "tag:yaml.org,2002:str", '"'
     # Without the empty keys, a project with the defaults of 0.1.0 keeps its record.
     given = {project: {key: value for key, value in asdict(owner).items() if value != ""}} if owner else {}

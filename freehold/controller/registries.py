@@ -1,128 +1,223 @@
-"""The platform's registries, as the controller reaches them: through SSH, with a certificate that may push."""
+"""The platform's registries, as the controller fills them: one gets an image through SSH, and the others copy it.
+
+freehold_agent/images/session.py is the other side.
+"""
 
 from __future__ import annotations
 
-import datetime
-import http.client
-import shutil
-import ssl
+import json
+import os
 import tempfile
-import time
-from collections.abc import Iterator, Sequence
-from contextlib import closing, contextmanager
-from dataclasses import dataclass
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, field
 from pathlib import Path
+from typing import IO, Any
 
-from cryptography import x509
-from cryptography.hazmat.primitives import hashes, serialization
-from cryptography.hazmat.primitives.asymmetric import ec
-from cryptography.x509.oid import ExtendedKeyUsageOID
-
-from freehold import files
-from freehold.controller import tunnel
+from freehold.controller import lines, ssh
 from freehold.errors import NoAnswerError, UserError
-from freehold.service_data import image_names
+from freehold.service_data import image_files, image_layers, image_names
+from freehold.service_data.image_files import Archive, Blobs, Folder
 
-MANIFESTS = (
-    "application/vnd.oci.image.index.v1+json, application/vnd.oci.image.manifest.v1+json, "
-    "application/vnd.docker.distribution.manifest.v2+json"
+PROGRAM, SETTINGS = "/usr/local/lib/freehold/images.py", "/etc/freehold/images.json"
+# Version 0 stands for a host without the program.
+VERSION = 1
+SESSION = (
+    f"if [ -e {PROGRAM} ]; then exec {ssh.as_root('python3', '-I', PROGRAM, SETTINGS, 'session')}; "
+    """else echo '{"freehold": 0}'; fi"""
 )
-PATIENCE_SECONDS = 20
+SILENCE_SECONDS = 300
+# How long a host that is down delays a deploy.
+PATIENCE_SECONDS = 5
 DOWNLOAD_RETRIES = 3
+CHUNK_BYTES = 1 << 18
 
 
-@dataclass(frozen=True)
-class Registry:
-    """The registry of a host, at an address on loopback. `certificates` is the folder with the client's."""
+class NotInstalledError(NoAnswerError):
+    """The hosts answer, but were not converged with this version of Freehold."""
 
-    host: str
-    address: str
-    certificates: str
 
-    def holds(self, image: str) -> bool:
-        """Return whether it has REPOSITORY@DIGEST. Retry for a while, as it may still be starting."""
-        give_up = time.monotonic() + PATIENCE_SECONDS
-        while True:
-            try:
-                return self._ask(image)
-            except (OSError, http.client.HTTPException) as error:
-                if time.monotonic() > give_up:
-                    raise NoAnswerError(f"The registry on {self.host} does not answer: {error}") from error
-                time.sleep(0.5)
+@dataclass
+class Registries:
+    """The registries of some hosts. `sent` counts the bytes of images, and `progress` gets it with the total so far.
 
-    def _ask(self, image: str) -> bool:
-        name, _, digest = image.partition("@")
-        context = ssl.create_default_context(cafile=f"{self.certificates}/ca.crt")
-        context.load_cert_chain(f"{self.certificates}/client.cert", f"{self.certificates}/client.key")
-        with closing(http.client.HTTPSConnection(self.address, timeout=20, context=context)) as line:
-            line.request("HEAD", f"/v2/{name}/manifests/{digest}", headers={"Accept": MANIFESTS})
-            status = line.getresponse().status
-        if status not in {200, 404}:
-            raise OSError(f"HTTP {status} for {image}")
-        return status == 200
+    `warnings` names the registries that were left without an image.
+    """
 
-    def push(self, image: str, source: str, seconds: int) -> None:
-        """Copy REPOSITORY@DIGEST from one of skopeo's sources. Its tag keeps it through a garbage collection."""
-        name, _, digest = image.partition("@")
-        target = f"docker://{self.address}/{name}:{digest.removeprefix('sha256:')[:12]}"
-        options = [*image_names.selection(source, digest), f"--dest-cert-dir={self.certificates}"]
-        _copy(f"{name} was not pushed to {self.host}", seconds, *options, source, target)
-        if not self.holds(image):
-            raise UserError(f"{source} is not {image}: after the push, the image has another digest in the registry")
+    connections: Sequence[lines.Line]
+    patience: float
+    seconds: int
+    progress: Callable[[int, int], None] = lambda _sent, _total: None
+    sent: int = 0
+    warnings: list[str] = field(default_factory=list)
+
+    def _answering(self) -> list[lines.Line]:
+        found = lines.answering(self.connections, self.patience, self.seconds)
+        for line in found:
+            if line.greeting["freehold"] != VERSION:
+                line.problem = "it was not converged with this version of Freehold"
+        if usable := [line for line in found if not line.problem]:
+            return usable
+        if found:
+            raise NotInstalledError(
+                f"No registry can take images ({lines.problems(self.connections)}). First run `freehold converge`."
+            )
+        raise NoAnswerError(
+            f"No registry answers ({lines.problems(self.connections)}). `freehold status` shows the hosts."
+        )
+
+    def check(self) -> None:
+        """Raise NoAnswerError unless a registry can take images."""
+        self._answering()
+
+    def _holders(self, image: str, *, renew: bool) -> list[lines.Line]:
+        holders = []
+        for line in self._answering():
+            with _noted(line):
+                holders += [line] if _ask(line, "holds", image, renew=renew) else []
+        return holders
+
+    def holds(self, image: str, *, everywhere: bool = False) -> bool:
+        """Return whether any registry has REPOSITORY@DIGEST, or each that answers. It changes nothing."""
+        holders = self._holders(image, renew=False)
+        return holders == self._answering() if everywhere else bool(holders)
+
+    def spread(self, image: str, upload: Callable[[lines.Line], None] | None = None) -> bool:
+        """Bring an image to each registry that answers: from another one if possible, and otherwise with `upload`.
+
+        Return False if that takes an upload and there is none.
+        """
+        holders = self._holders(image, renew=True)
+        for line in (one for one in self._answering() if one not in holders):
+            with _noted(line):
+                if not any(_copied(line, image, holder) for holder in holders):
+                    if not upload:
+                        return False
+                    upload(line)
+                holders.append(line)
+        if not holders:
+            raise UserError(f"{image} was not pushed ({lines.problems(self.connections)}).")
+        if left := [line for line in self.connections if line not in holders]:
+            hosts = ", ".join(line.host for line in holders)
+            self.warnings.append(f"Only {hosts} got the image ({lines.problems(left)}). The others copy it later.")
+        return True
+
+    def push(self, image: str, source: str) -> None:
+        """Bring REPOSITORY@DIGEST, unchanged, from an OCI archive or a `docker://` address to the registries."""
+        with tempfile.TemporaryDirectory(dir=image_files.scratch()) as folder:
+
+            def upload(line: lines.Line) -> None:
+                if not source.startswith("docker://"):
+                    with image_files.archive(source) as archive:
+                        self._upload(line, image, archive)
+                    return
+                if not os.listdir(folder):
+                    _download(source, folder, self.seconds)
+                self._upload(line, image, Folder(Path(folder)))
+
+            self.spread(image, upload)
+
+    def push_saved(self, repository: str, archive: Archive, config: bytes, layers: Sequence[str]) -> str:
+        """Bring an image that an engine has saved to the registries, and return REPOSITORY@DIGEST.
+
+        The same image gets the same digest again.
+        """
+        with tempfile.TemporaryDirectory(dir=image_files.scratch()) as name:
+            folder = Path(name)
+
+            def upload(line: lines.Line) -> None:
+                """For a registry that cannot reach the others. It may lack layers that the first one had."""
+                try:
+                    self._upload(line, image, Folder(folder))
+                except image_files.LackingError:
+                    image_layers.pack(archive, config, layers, folder, {})
+                    self._upload(line, image, Folder(folder))
+
+            asked = {"config": image_files.digest_of(config), "diff_ids": image_layers.diff_ids(config)}
+            for line in self._answering():
+                with _noted(line):
+                    known = _ask(line, "layers", repository, None, **asked)
+                    image = f"{repository}@{image_layers.pack(archive, config, layers, folder, known)}"
+                    self._upload(line, image, Folder(folder))
+                    break
+            else:
+                raise UserError(f"{repository} was not pushed ({lines.problems(self.connections)}).")
+            self.spread(image, upload)
+        return image
+
+    def _upload(self, line: lines.Line, image: str, blobs: Blobs) -> None:
+        """Send the parts of an image that a registry lacks."""
+        repository, _, digest = image.partition("@")
+        if image_files.digest_of(data := image_files.read(blobs, digest)) != digest:
+            raise UserError(f"The source of {image} has an image with another digest.")
+        manifest = json.loads(data)
+        for variant in manifest.get("manifests") or []:
+            self._upload(line, f"{repository}@{variant['digest']}", blobs)
+        parts = [manifest["config"], *(manifest["layers"] or [])] if "config" in manifest else []
+        sizes = {one["digest"]: one["size"] for one in parts}
+        wanted = _ask(line, "lacking", repository, digests=list(sizes))
+        lacking = {one: size for one, size in sizes.items() if one in wanted}
+        total = self.sent + sum(lacking.values())
+        for one, size in lacking.items():
+            with blobs.open(one) as file:
+                if file.seek(0, os.SEEK_END) != size:
+                    raise UserError(f"The source of {image} is damaged: {one} must have {size} bytes.")
+                _ask(line, "blob", f"{repository}@{one}", self._chunks(file, total), size=size)
+        _ask(line, "manifest", image, iter([data]), size=len(data))
+
+    def _chunks(self, file: IO[bytes], total: int) -> Iterator[bytes]:
+        file.seek(0)
+        while chunk := file.read(CHUNK_BYTES):
+            yield chunk
+            self.sent += len(chunk)
+            self.progress(self.sent, total)
+
+
+class _RefusedError(UserError):
+    """A registry did not do what it was asked."""
+
+
+def _ask(line: lines.Line, verb: str, name: str, body: Iterator[bytes] | None = None, **more: object) -> Any:  # noqa: ANN401
+    repository, _, digest = name.partition("@")
+    answer = line.ask({"do": verb, "repository": repository, "digest": digest, **more}, body or ())
+    if "error" in answer:
+        raise _RefusedError(answer["error"])
+    return answer["result"]
 
 
 @contextmanager
-def opened(host: str, log_in: Sequence[str], address: str, port: int, authority: str) -> Iterator[Registry]:
-    """Yield the registry of a host. `authority` is the folder of the CA, which signs a certificate for one hour."""
-    with tempfile.TemporaryDirectory() as folder, tunnel.to(log_in, address, port) as local:
-        _make_certificate(Path(authority), Path(folder))
-        yield Registry(host, local, folder)
-
-
-def push(image: str, source: str, registries: Sequence[Registry], seconds: int) -> None:
-    """Copy an image from an archive or a `docker://` address to some registries. It is downloaded once."""
-    with tempfile.TemporaryDirectory() as folder:
-        if source.startswith("docker://"):
-            retries = f"--retry-times={DOWNLOAD_RETRIES}"
-            _copy(f"{source} was not downloaded", seconds, "--all", retries, source, f"dir:{folder}")
-            source = f"dir:{folder}"
-        else:
-            source = f"oci-archive:{source}"
-        for registry in registries:
-            registry.push(image, source, seconds)
-
-
-def _copy(failure: str, seconds: int, *arguments: str) -> None:
+def _noted(line: lines.Line) -> Iterator[None]:
+    """Go on without a registry that fails in the block."""
     try:
-        done = image_names.skopeo(seconds, "copy", "--quiet", "--preserve-digests", "--remove-signatures", *arguments)
+        yield
+    except (_RefusedError, NoAnswerError, image_files.LackingError) as error:
+        line.problem = line.problem or str(error)
+
+
+def _copied(line: lines.Line, image: str, holder: lines.Line) -> bool:
+    try:
+        _ask(line, "copy", image, host=holder.host)
+    except _RefusedError:
+        return False
+    return True
+
+
+def _download(source: str, folder: str, seconds: int) -> None:
+    options = ("--quiet", "--all", "--preserve-digests", "--remove-signatures", f"--retry-times={DOWNLOAD_RETRIES}")
+    try:
+        done = image_names.skopeo(seconds, "copy", *options, source, f"dir:{folder}")
     except TimeoutError:
-        raise UserError(f"{failure} within {seconds} s. On a slow line, raise registry_push_seconds.") from None
+        raise UserError(
+            f"{source} was not downloaded within {seconds} s. On a slow line, raise registry_push_seconds."
+        ) from None
     if done.returncode:
-        raise UserError(f"{failure}: {done.stderr.decode(errors='replace').strip()}")
+        raise UserError(f"{source} was not downloaded: {done.stderr.decode(errors='replace').strip()}")
 
 
-def _make_certificate(authority: Path, folder: Path) -> None:
-    """Create ca.crt, client.cert and client.key in a folder, with the names that skopeo expects."""
-    shutil.copy(authority / "ca.crt", folder)
-    issuer = x509.load_pem_x509_certificate((authority / "ca.crt").read_bytes())
-    issuer_key = serialization.load_pem_private_key((authority / "ca.key").read_bytes(), password=None)
-    if not isinstance(issuer_key, ec.EllipticCurvePrivateKey):
-        raise TypeError("ca.key is not an elliptic-curve key")
-    key = ec.generate_private_key(ec.SECP256R1())
-    now = datetime.datetime.now(datetime.UTC)
-    certificate = (
-        x509.CertificateBuilder()
-        .subject_name(x509.Name.from_rfc4514_string("CN=controller,OU=controller,O=Freehold"))
-        .issuer_name(issuer.subject)
-        .public_key(key.public_key())
-        .serial_number(x509.random_serial_number())
-        .not_valid_before(now - datetime.timedelta(minutes=5))
-        .not_valid_after(now + datetime.timedelta(hours=1))
-        .add_extension(x509.BasicConstraints(ca=False, path_length=None), critical=True)
-        .add_extension(x509.ExtendedKeyUsage([ExtendedKeyUsageOID.CLIENT_AUTH]), critical=False)
-        .sign(issuer_key, hashes.SHA256())
-    )
-    pem = serialization.Encoding.PEM
-    (folder / "client.cert").write_bytes(certificate.public_bytes(pem))
-    secret = key.private_bytes(pem, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
-    files.replace(folder / "client.key", secret, files.PRIVATE)
+@contextmanager
+def opened(
+    log_ins: Mapping[str, Sequence[str]], patience: float = PATIENCE_SECONDS, seconds: int = SILENCE_SECONDS
+) -> Iterator[Registries]:
+    """Yield the registries of these hosts. The logins go on in the background, and no image is removed meanwhile."""
+    with lines.started(log_ins, SESSION, seconds) as started:
+        yield Registries(started, patience, seconds)

@@ -128,7 +128,12 @@ COMPONENTS = {
         (Unit("swift.service", Stop.LAST, "python3-swift"), Unit("swift-gateway.service", Stop.LAST)),
     ),
     "registry": Component(
-        ("registry",), {"registry": 5443}, (Unit("docker-registry.service", Stop.STORES, "docker-registry"),)
+        ("registry",),
+        {"registry": 5443},
+        (
+            Unit("docker-registry.service", Stop.STORES, "docker-registry"),
+            Unit("freehold-images.service", Stop.NEVER, is_shown=False),
+        ),
     ),
     "keycloak": Component(("identity",), {}, (Unit("keycloak.service", Stop.SERVICES),)),
     "openbao": Component(("identity",), {"openbao": 8200}, (Unit("openbao.service", Stop.SERVICES),)),
@@ -252,7 +257,7 @@ def access(port: Ports, ansible_port: int) -> list[Row]:
         _row("app", "rabbitmq", [port["amqps"]], "publishers and workers"),
         _row("data", "postgres", [port["storage_peer"]], "copies of the buckets"),
         _row("edge app", "postgres", [port["storage"]], "buckets"),
-        _row("app", "registry", [port["registry"]], "images"),
+        _row("app ops", "registry", [port["registry"]], "images"),
         _row("ops", "all", [*metrics], "metrics of hosts and HAProxy"),
         _row("ops", "rabbitmq", [port["rabbitmq_prometheus"]], "metrics of RabbitMQ"),
         _row("ops", "postgres", [*exporters], "metrics of PostgreSQL and PgBouncer"),

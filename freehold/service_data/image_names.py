@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import hashlib
 import json
 import os
 import subprocess
@@ -12,6 +11,7 @@ from dataclasses import dataclass
 
 from freehold.errors import UserError
 from freehold.model.images import FORMS, NAME, is_pinned, is_usable
+from freehold.service_data import image_files
 
 # What images call the architectures that hosts report.
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
@@ -26,11 +26,16 @@ class Resolved:
     source: str
 
 
+def architecture(machine: str) -> str:
+    """Return what images call the architecture that a host reports."""
+    return ARCHITECTURES.get(machine, machine)
+
+
 def is_foreign(archive: str, machine: str) -> bool:
     """Return whether an OCI archive is built only for other architectures. The push reports an unreadable one."""
     try:
         with tarfile.open(archive) as opened:
-            return ARCHITECTURES.get(machine, machine) not in _architectures(opened, "index.json")
+            return architecture(machine) not in _architectures(opened, "index.json")
     except (OSError, EOFError, KeyError, ValueError, tarfile.TarError):
         return False
 
@@ -60,7 +65,7 @@ def resolve(image: str, archive: str, machines: Collection[str], is_held: Callab
     registry, path = (parts["registry"] or "").lower(), parts["path"]
     repository = "/".join(filter(None, (registry.replace(":", "-"), path)))
     if archive:
-        found = _runnable(image, f"oci-archive:{archive}", machines)
+        found = _in_archive(image, archive, machines)
         return Resolved(f"{repository}@{parts['digest'] or found}", archive)
     if is_pinned(image) and is_held(image):  # a rollback must not need the other registry
         return Resolved(image, f"docker://{image}")
@@ -70,16 +75,24 @@ def resolve(image: str, archive: str, machines: Collection[str], is_held: Callab
     return Resolved(f"{repository}@{digest}", f"{place}@{digest}")
 
 
-def selection(source: str, digest: str) -> list[str]:
-    """Return the options with which skopeo copies an image, or its variant with this digest.
+def saved_variant(image: str, archive: image_files.Archive, machines: Collection[str]) -> tuple[bytes, list[str]]:
+    """Return the configuration and the files of the layers that the machines need of what an engine has saved."""
+    offered = {str(json.loads(one[0]).get("architecture")): one for one in reversed(list(archive.variants()))}
+    if not offered:
+        raise UserError(f"Cannot read {archive.name}, which has no image. {image_files.HOW}")
+    wanted = [name for name in _require(image, offered, machines) if name]
+    if len(wanted) > 1:
+        raise UserError(f"The hosts need {image} for {' and '.join(wanted)}. Deploy it from a registry or an archive.")
+    return offered[wanted[0]] if wanted else next(archive.variants())
 
-    An archive can list variants whose data it lacks, as those of `docker save` do.
-    """
-    for one in json.loads(_inspect(source)).get("manifests", []):
-        if one["digest"] == digest and (platform := one.get("platform")):
-            names = {"os": "os", "architecture": "arch", "variant": "variant"}
-            return [f"--override-{option}={platform[key]}" for key, option in names.items() if key in platform]
-    return ["--all"]
+
+def _in_archive(image: str, file: str, machines: Collection[str]) -> str:
+    """Return the digest of the image in an OCI archive, or of its variant for the machines."""
+    with image_files.archive(file) as archive:
+        manifest = image_files.read(archive, archive.top())
+        if config := json.loads(manifest).get("config"):
+            _require(image, {json.load(archive.open(config["digest"])).get("architecture", "")} - {""}, machines)
+        return _variant(image, manifest, machines)
 
 
 def _runnable(image: str, source: str, machines: Collection[str]) -> str:
@@ -92,7 +105,7 @@ def _runnable(image: str, source: str, machines: Collection[str]) -> str:
 
 def _require(image: str, offered: Collection[str], machines: Collection[str]) -> list[str]:
     """Return the architectures of the machines; raise UserError if the image has only others."""
-    wanted = sorted({ARCHITECTURES.get(machine, machine) for machine in machines})
+    wanted = sorted({architecture(machine) for machine in machines})
     if offered and (missing := [name for name in wanted if name and name not in offered]):
         raise UserError(
             f"{image} is not built for {', '.join(missing)}, only for {', '.join(sorted(offered))}. "
@@ -109,11 +122,7 @@ def _variant(image: str, manifest: bytes, machines: Collection[str]) -> str:
         if one.get("platform", {}).get("os") == "linux"
     }
     wanted = _require(image, offered, machines)
-    return str(offered[wanted[0]]) if len(wanted) == 1 and wanted[0] in offered else _digest(manifest)
-
-
-def _digest(manifest: bytes) -> str:
-    return f"sha256:{hashlib.sha256(manifest).hexdigest()}"
+    return str(offered[wanted[0]]) if len(wanted) == 1 and wanted[0] in offered else image_files.digest_of(manifest)
 
 
 def skopeo(seconds: int, *arguments: str) -> subprocess.CompletedProcess[bytes]:
@@ -125,7 +134,7 @@ def skopeo(seconds: int, *arguments: str) -> subprocess.CompletedProcess[bytes]:
     try:
         return subprocess.run(command, capture_output=True, timeout=seconds, check=False)
     except FileNotFoundError as error:
-        raise UserError("Install skopeo on this machine. It reads and copies images.") from error
+        raise UserError("Install skopeo on this machine. It reads images from other registries.") from error
     except subprocess.TimeoutExpired as error:
         raise TimeoutError from error
 
@@ -137,10 +146,6 @@ def _inspect(source: str, *options: str) -> bytes:
     except TimeoutError as error:
         raise UserError(f"{source} did not answer within {SECONDS} s.") from error
     if done.returncode != 0:
-        advice = (
-            "Check its name. If it is private, run `skopeo login REGISTRY` on this machine."
-            if source.startswith("docker://")
-            else "Save one image with `podman save --format oci-archive`."
-        )
+        advice = "Check its name. If it is private, run `skopeo login REGISTRY` on this machine."
         raise UserError(f"Cannot read {source}. {advice}\n{done.stderr.decode(errors='replace').strip()}")
     return done.stdout

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from ansible_collections.freehold.platform.plugins.plugin_utils.controller_action import ControllerAction
-from ansible_collections.freehold.platform.plugins.plugin_utils.registry_access import open_registry
+from ansible_collections.freehold.platform.plugins.plugin_utils.registry_access import open_registries
 
 from freehold.service_data import image_names
 
@@ -31,7 +31,7 @@ class ActionModule(ControllerAction):
         """Return `images` and `sources`."""
 
         def is_held(image: str) -> bool:
-            with open_registry(self._templar, task_vars, arguments["registry"]) as registry:
+            with open_registries(self._templar, task_vars, [arguments["registry"]]) as registry:
                 return registry.holds(image)
 
         asked = {one["name"]: (str(one["image"]), str(one["archive"])) for one in arguments["services"]}

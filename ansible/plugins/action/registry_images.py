@@ -2,22 +2,19 @@
 
 from __future__ import annotations
 
-from contextlib import ExitStack
 from typing import Any
 
 from ansible_collections.freehold.platform.plugins.plugin_utils.controller_action import ControllerAction
-from ansible_collections.freehold.platform.plugins.plugin_utils.registry_access import authority, open_registry
+from ansible_collections.freehold.platform.plugins.plugin_utils.registry_access import open_registries
 
-from freehold.controller import registries
 from freehold.errors import NoAnswerError
 
 DOCUMENTATION = r"""
 module: registry_images
 short_description: Copy images from OCI archives or other registries to the platform's registries that lack them
 description:
-  - Runs on the controller, and reaches each registry through SSH. Images are pushed unchanged, with the same digest.
-  - A registry only lets clients push whose certificate has the unit C(controller). The action creates such a
-    certificate, valid for an hour, and deletes it afterwards.
+  - Runs on the controller. One registry gets the layers that it lacks through SSH, and the others copy the image from
+    it. Images are pushed unchanged, with the same digest. A registry that does not answer causes a warning.
   - Returns C(pushed), the images that a registry lacked.
 options:
   hosts: {description: Hosts with a registry., type: list, elements: str, required: true}
@@ -25,7 +22,7 @@ options:
     description: The source of each image, by REPOSITORY@DIGEST. It is an archive, or starts with C(docker://).
     type: dict
     required: true
-  timeout: {description: Maximum number of seconds for one download or push., type: int, default: 300}
+  timeout: {description: Maximum number of seconds for a download or for a stalled push., type: int, default: 300}
 """
 
 
@@ -36,24 +33,16 @@ class ActionModule(ControllerAction):
 
     def apply(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
         """Return `pushed`."""
-        pushed = list(arguments["images"])
-        # With --check, a new environment has neither a CA nor a registry.
-        is_new = self._task.check_mode and not (authority(self._templar, task_vars) / "ca.key").exists()
-        try:
-            if pushed and not is_new:
-                pushed = self._push(arguments, task_vars)
-        except NoAnswerError:
-            if not self._task.check_mode:
-                raise
-        return {"changed": bool(pushed), "pushed": pushed}
-
-    def _push(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> list[str]:
-        pushed = []
-        with ExitStack() as stack:
-            opened = [stack.enter_context(open_registry(self._templar, task_vars, host)) for host in arguments["hosts"]]
-            for image, source in arguments["images"].items():
-                if lacking := [registry for registry in opened if not registry.holds(image)]:
-                    pushed.append(image)
-                    if not self._task.check_mode:
-                        registries.push(image, str(source), lacking, arguments["timeout"])
-        return pushed
+        if not (images := arguments["images"]):
+            return {"changed": False, "pushed": []}
+        with open_registries(self._templar, task_vars, sorted(arguments["hosts"]), arguments["timeout"]) as registries:
+            try:
+                pushed = [image for image in images if not registries.holds(image, everywhere=True)]
+            except NoAnswerError:
+                if not self._task.check_mode:
+                    raise
+                pushed = list(images)  # with --check, a new host has no registry
+            # Also the others, so that they count as recent and are not removed.
+            for image, source in () if self._task.check_mode else images.items():
+                registries.push(str(image), str(source))
+        return {"changed": bool(pushed), "pushed": pushed, "warnings": registries.warnings}

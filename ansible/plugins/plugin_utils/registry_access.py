@@ -1,16 +1,19 @@
-"""How an action on the controller reaches the registry of a host: by the same SSH login as Ansible."""
+"""How an action on the controller reaches the registries of hosts: by the same SSH login as Ansible."""
 
 from __future__ import annotations
 
 from collections import ChainMap
+from collections.abc import Sequence
 from contextlib import AbstractContextManager
-from pathlib import Path
 from typing import Any
 
 from ansible.template import Templar
 from ansible_collections.freehold.platform.plugins.plugin_utils import ssh_log_in
 
 from freehold.controller import registries
+
+# A playbook may have restarted a registry just now.
+PATIENCE_SECONDS = 30
 
 
 def _log_in(templar: Templar, task_vars: dict[str, Any], host: str) -> list[str]:
@@ -20,15 +23,8 @@ def _log_in(templar: Templar, task_vars: dict[str, Any], host: str) -> list[str]
     return ssh_log_in.log_in(host, {name: evaluate(own[name]) for name in ssh_log_in.VARIABLES if name in own})
 
 
-def authority(templar: Templar, task_vars: dict[str, Any]) -> Path:
-    """Return the folder of the CA. The task needs the variables of the role topology."""
-    return Path(templar.template(task_vars["topology_state_dir"]), "pki")
-
-
-def open_registry(
-    templar: Templar, task_vars: dict[str, Any], host: str
-) -> AbstractContextManager[registries.Registry]:
-    """Return the way to the registry of a host."""
-    address, port = task_vars["hostvars"][host]["address"], templar.template(task_vars["topology_ports"])["registry"]
-    log_in = _log_in(templar, task_vars, host)
-    return registries.opened(host, log_in, str(address), int(port), str(authority(templar, task_vars)))
+def open_registries(
+    templar: Templar, task_vars: dict[str, Any], hosts: Sequence[str], seconds: int = registries.SILENCE_SECONDS
+) -> AbstractContextManager[registries.Registries]:
+    """Return the way to the registries of some hosts."""
+    return registries.opened({host: _log_in(templar, task_vars, host) for host in hosts}, PATIENCE_SECONDS, seconds)

@@ -19,6 +19,10 @@ etcd_users:
   - name: autoscaler
     prefix: /freehold/scaling/
     password: "{{ etcd_autoscaler_password }}"
+  - name: images
+    prefix: /freehold/services/
+    access: read
+    password: "{{ etcd_autoscaler_password }}"
   - name: replicas
     prefix: /freehold/scaling/
     access: read

@@ -57,6 +57,10 @@ argument_specs:
           - name: autoscaler
             prefix: /freehold/scaling/
             password: "{{ etcd_autoscaler_password }}"
+          - name: images
+            prefix: /freehold/services/
+            access: read
+            password: "{{ etcd_autoscaler_password }}"
           - name: replicas
             prefix: /freehold/scaling/
             access: read
@@ -92,7 +96,9 @@ argument_specs:
         default: ""
         no_log: true
       etcd_autoscaler_password:
-        description: Password of the user C(autoscaler), which records how many replicas services have.
+        description: >-
+          Password of the user C(autoscaler), which records how many replicas services have, and of C(images), which
+          reads the images that the registries must keep.
         type: str
         default: ""
         no_log: true

@@ -7,7 +7,7 @@ argument_specs:
       - Accepts requests from the edge over mTLS, and balances them over this host's replicas of the service that the
         edge names.
       - Gives services access to the primary and the replicas of PostgreSQL, at the gateway of the service's network.
-      - On hosts of the group C(registry), lets app hosts pull images and only the controller push them.
+      - On hosts of the group C(registry), lets app hosts and the other registries pull images.
     options:
       host_proxy_threads:
         description: >-

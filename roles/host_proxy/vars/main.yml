@@ -18,8 +18,7 @@ __host_proxy_start_seconds: "{{ __host_proxy_check_seconds + 2 }}"
 
 # The organizational unit (OU) of a certificate is the name of the role that requested it.
 __host_proxy_edge_units: [haproxy]
-__host_proxy_registry_readers: [podman]
-__host_proxy_registry_writers: [controller]
+__host_proxy_registry_readers: [podman, images]
 
 # Matches a path with the segment . or .. in any spelling. Such a path can leave the prefix with which it begins.
 __host_proxy_dot_segment: '(?:[/\\]|%2f|%5c)(?:\.|%2e){1,2}(?:$|[/\\;]|%2f|%5c|%3b|%00)'

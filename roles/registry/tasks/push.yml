@@ -1,7 +1,8 @@
 ---
-# Runs on the controller, the only machine that may push. It creates a certificate for this, which is valid for an hour.
-- name: Push the images that the registry lacks
+# Runs on the controller, and logs in to the hosts by itself.
+- name: Push the images that the registries lack
   freehold.platform.registry_images:
     hosts: "{{ __registry_hosts }}"
     images: "{{ __registry_images }}"
     timeout: "{{ registry_push_seconds }}"
+  run_once: true  # noqa: run-once[task]

@@ -121,27 +121,26 @@ def test_a_tag_is_resolved_when_it_is_deployed_and_only_then(site: Site, vendor:
 
 
 @pytest.fixture
-def registry(site: Site) -> Iterator[registries.Registry]:
-    host = site.groups["registry"][0]
-    with registries.opened(host, site.log_ins[host], site.addresses[host], 5443, str(site.authority.parent)) as opened:
+def registry(site: Site) -> Iterator[registries.Registries]:
+    with registries.opened({host: site.log_ins[host] for host in site.groups["registry"]}) as opened:
         yield opened
 
 
-def test_an_archive_may_lack_the_variants_that_no_host_needs(registry: registries.Registry, tmp_path: Path) -> None:
+def test_an_archive_may_lack_the_variants_that_no_host_needs(registry: registries.Registries, tmp_path: Path) -> None:
     """`docker save` writes such archives of images that it has pulled."""
     archive = archives.write(tmp_path / "saved.tar", "arm64", "amd64", lacking="arm64")
     found = image_names.resolve("saved", archive, ["x86_64"], registry.holds)
-    registries.push(found.image, found.source, [registry], SECONDS)
+    registry.push(found.image, found.source)
     assert registry.holds(found.image)
 
 
-def test_a_digest_of_several_variants_brings_only_one(registry: registries.Registry, vendor: Vendor) -> None:
+def test_a_digest_of_several_variants_brings_only_one(registry: registries.Registries, vendor: Vendor) -> None:
     archive, digest = archives.write(vendor.folder / "both.tar", "arm64", "amd64"), vendor.folder / "digest"
     copy = ["skopeo", "--insecure-policy", "copy", "--all", "--dest-tls-verify=false", f"--digestfile={digest}"]
     subprocess.run([*copy, f"oci-archive:{archive}", f"docker://{vendor.address}/acme/shop:both"], check=True)
     both = f"{REPOSITORY}@{digest.read_text(encoding='ascii')}"
     found = image_names.resolve(both, "", ["x86_64"], registry.holds)
-    registries.push(found.image, found.source, [registry], SECONDS)
+    registry.push(found.image, found.source)
     assert (registry.holds(found.image), registry.holds(both)) == (True, False)
 
 

@@ -12,7 +12,7 @@ from freehold.errors import UserError
 
 def test_the_record_keeps_other_projects_and_is_restored(tmp_path: Path) -> None:
     file = tmp_path / "compose.yml"
-    entries = [{"archive": record.archive(Path("a.tar")), "settings": {"archive": "{{ 1 }}", "B": "no"}}]
+    entries = [{"archive": "{{ query('fileglob', 'a.tar') | join }}", "settings": {"archive": "{{ 1 }}", "B": "no"}}]
     with pytest.raises(UserError), record.changed(file, "a", entries, {"a-web": ["KEY"]}):
         raise UserError
     assert not file.exists()

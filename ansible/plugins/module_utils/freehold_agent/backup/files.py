@@ -3,15 +3,20 @@
 from __future__ import annotations
 
 import base64
+import fcntl
 import json
+import os
 import tarfile
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from .host import CONFIG, OFFSITE, STATE, BackupError, names, rclone, run, settings
 
 REGISTRY = Path("/var/lib/docker-registry")
+REMOVED = Path("/var/lib/freehold-removed-images")
 STAMP = "%Y%m%dT%H%M%SZ"
 CONTROLLER = STATE / "controller"
 # The rest of RabbitMQ's export describes the old cluster itself.
@@ -120,11 +125,37 @@ def recover_objects() -> None:
         rclone("copy", "--ignore-existing", f"{OFFSITE}:objects/{name}", f"bucket-{name}:{name}")
 
 
+@contextmanager
+def _whole_images() -> Iterator[None]:
+    """Keep freehold-images.service from removing files of the registry."""
+    folder = os.open(REGISTRY, os.O_RDONLY)
+    try:
+        fcntl.flock(folder, fcntl.LOCK_SH)
+        yield
+    finally:
+        os.close(folder)
+
+
+@_whole_images()
 def back_up_images(place: str) -> None:
-    """Copy the images of this host's registry. It never deletes, because a host that was replaced has none."""
-    rclone("copy", "--size-only", "--exclude=_uploads/", REGISTRY, f"{place}:images/{settings()['host']}")
+    """Copy the images of this host's registry, and delete those that it removed before the oldest backup.
+
+    It is no mirror, because a host that was replaced has no images.
+    """
+    copy = f"{place}:images/{settings()['host']}"
+    rclone("copy", "--size-only", "--exclude=_uploads/", REGISTRY, copy)
+    lists = {file: file.read_text(encoding="utf-8").splitlines() for file in REMOVED.glob("*.txt")}
+    expired = [file for file in lists if file.name < stamp(settings()["keep_days"])]
+    # A file can have been pushed again, and removed again.
+    later = {path for file in lists if file not in expired for path in lists[file]}
+    paths = {path for file in expired for path in lists[file] if path not in later and not (REGISTRY / path).exists()}
+    if paths:
+        rclone("delete", "--files-from-raw=-", copy, stdin="\n".join(sorted(paths)))
+    for file in expired:
+        file.unlink()
 
 
+@_whole_images()
 def recover_images() -> None:
     """Fill this host's registry with the images of all old ones."""
     # A copy that the disaster interrupted is shorter than the other host's. So each file comes from its largest copy.

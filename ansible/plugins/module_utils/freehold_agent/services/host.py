@@ -298,7 +298,9 @@ class Units:
         try:
             run("nice", "-n", "19", "podman", "pull", "--quiet", image)
         except FailedError as error:
-            raise FailedError(f"{image} was not pulled: {error}") from None
+            is_lacking = "manifest unknown" in str(error) or "name unknown" in str(error)
+            advice = " No registry has it. If it is from a Compose file, run `freehold deploy` in that file's folder."
+            raise FailedError(f"{image} was not pulled: {error}{advice * is_lacking}") from None
 
 
 class HostProxy(Haproxy):

@@ -1,0 +1,1 @@
+"""The images in the registry of a host."""
