@@ -1,6 +1,7 @@
 ---
 # Deletes the database, Valkey, queues, bucket, login and volume that have the name `service`, and that nothing in the
 # inventory uses any more. `freehold remove --delete-data` runs it after site.yml, which stops their users.
+# `kinds`, such as [postgres, volume], limits it to these.
 - name: Wait for other operators
   import_playbook: turn.yml
 
@@ -35,5 +36,5 @@
       vars:
         __removed_name: "{{ __remove_part.name }}"
       when: __remove_part.group in group_names and __remove_part.group not in topology_idle_stores
-      loop: "{{ topology_needs | freehold.platform.unused_data(service | string) }}"
+      loop: "{{ topology_needs | freehold.platform.unused_data(service | string, kinds | default([])) }}"
       loop_control: {loop_var: __remove_part}

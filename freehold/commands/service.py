@@ -222,18 +222,24 @@ def _import(inventory: str, service: str, file: str) -> None:
             envvar="SERVICE",
             type=Text("service", NAME_PATTERN, "be the name of a service, such as shop"),
             example="shop",
-            help="Service that you have removed from the inventory.",
+            help="Service that you have removed from the inventory, or a Compose project.",
         ),
+        Option(["--project"], is_flag=True, help="The name is that of a Compose project. Remove all its services."),
         Option(["--delete-data"], is_flag=True, help="Also delete its data, after asking."),
         CONFIRM,
         INVENTORY,
     ],
 )
-def _remove(inventory: str, service: str, delete_data: bool, confirm: str) -> None:
-    """Stop a service that is no longer in the inventory. Its data stays, unless you ask to delete it."""
+def _remove(inventory: str, service: str, project: bool, delete_data: bool, confirm: str) -> None:
+    """Stop a Compose project, or a service that is no longer in the inventory.
+
+    Its data stays, unless you ask to delete it.
+    """
+    from freehold.compose import removal
     from freehold.operations.services import service_removal
 
-    service_removal.remove(inventory, service, delete_data=delete_data, confirm=confirm)
+    remove = removal.remove if project else service_removal.remove
+    remove(inventory, service, delete_data=delete_data, confirm=confirm)
 
 
 @COMMANDS.command(

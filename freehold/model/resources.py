@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
 from freehold.model.need import Consumer, OwnNeed, Shared
@@ -76,10 +76,15 @@ def has_passwords(needs: Mapping[str, Any]) -> bool:
     return any(kind.has_password and needs["used_by"][name] for name, kind in OWN_KINDS.items())
 
 
-def unused_data(needs: Mapping[str, Any], name: str) -> list[dict[str, str]]:
-    """Return the `role`, `group` and `name` of all data that may be left of this name, and that no service uses."""
-    places = [(kind, name, one.removed_by) for kind, one in OWN_KINDS.items()]
-    places += [("volume", name, ("service", "app")), ("bucket", VOLUME_PREFIX + name, OWN_KINDS["bucket"].removed_by)]
+def unused_data(needs: Mapping[str, Any], name: str, kinds: Collection[str] = ()) -> list[dict[str, str]]:
+    """Return the `role`, `group` and `name` of all data that may be left of this name, and that no service uses.
+
+    With `kinds`, it is only data of these. The bucket of a volume counts as the volume.
+    """
+    places = [(kind, name, one.removed_by) for kind, one in OWN_KINDS.items() if not kinds or kind in kinds]
+    if not kinds or "volume" in kinds:
+        places.append(("volume", name, ("service", "app")))
+        places.append(("bucket", VOLUME_PREFIX + name, OWN_KINDS["bucket"].removed_by))
     return [
         {"role": by[0], "group": by[1], "name": its_name}
         for kind, its_name, by in places

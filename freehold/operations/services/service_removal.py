@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from freehold.controller import playbooks
 from freehold.controller.hints import hint
+from freehold.controller.progress import notes
 from freehold.errors import UserError
 from freehold.operations.backup import restore
 from freehold.operations.platform import converge
@@ -15,11 +16,19 @@ def remove(inventory: str, service: str, *, delete_data: bool, confirm: str) -> 
     Raises:
         UserError: the inventory still has the service, so nothing would be removed.
     """
-    found = playbooks.first(inventory, "app[0]", "topology_services", "topology_needs")
+    found = playbooks.first(inventory, "app[0]", "topology_services", "topology_needs", "topology_compose_services")
+    projects = found["topology_compose_services"] or {}
+    if service in projects:
+        whole = hint("remove", service=service, project=True, inventory=inventory)
+        notes.print(f"The Compose project {service} keeps running. To remove it instead: {whole}")
     is_listed = service in (one["name"] for one in found["topology_services"])
     if not delete_data:
+        if any(service == one["name"] for entries in projects.values() for one in entries):
+            raise UserError(f"Remove {service} from its Compose file, and deploy that.")
         if is_listed:
             raise UserError(f"First remove {service} from `services` in inventories/{inventory}.")
+        if service in projects:
+            raise UserError("Nothing is changed.")
         converge.converge(inventory)
         print(f"{service} does not run. Its data stays. To delete it:")
         print(f"    {hint('remove', service=service, delete_data=True, inventory=inventory)}")

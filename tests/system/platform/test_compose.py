@@ -53,7 +53,7 @@ def sign(client: httpx.Client, version: str) -> str:
     return line
 
 
-def test_two_deploys_keep_the_data(site: Site, folder: Path) -> None:
+def test_two_deploys_keep_the_data_until_it_is_deleted(site: Site, folder: Path) -> None:
     file, key = record.file_of(site.inventory), uuid.uuid4().hex
     (folder / ".env").write_text(f"SIGNING_KEY={key}\n", "utf-8")
     assert "migrate: job guestbook-migrate" in freehold("deploy", f"--compose={folder}", "--check")
@@ -72,3 +72,11 @@ def test_two_deploys_keep_the_data(site: Site, folder: Path) -> None:
         sign(client, "second")
         assert first in client.get("/guestbook/names").text
         assert client.get("/guestbook/starts").text.endswith("first\nsecond\n")
+
+    databases = "SELECT datname FROM pg_database WHERE datname ~ '^guestbook'"
+    remove = ("remove", "guestbook", "--project", f"--confirm={site.inventory}")
+    freehold(*remove, seconds=SECONDS)
+    assert "guestbook" not in site.ask(site.groups["app"][0], "sudo podman ps")
+    assert site.sql(databases)
+    freehold(*remove, "--delete-data", seconds=SECONDS)
+    assert not site.sql(databases)

@@ -190,3 +190,5 @@ def test_only_data_that_no_service_uses_is_deleted() -> None:
     assert roles(needs=EVERYTHING) == of_needs + of_volume
     assert roles(needs={kind: {"name": "shop"} for kind in EVERYTHING}) == of_volume
     assert roles(volumes=["shop:/data"]) == of_needs
+    for kind, wanted in (("bucket", [("swift", "shop")]), ("volume", of_volume)):
+        assert [(one["role"], one["name"]) for one in unused_data(all_needs([], URL), "shop", [kind])] == wanted
