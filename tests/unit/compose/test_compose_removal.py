@@ -52,7 +52,7 @@ def platform(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Platform:
     monkeypatch.setattr(playbooks, "state_folder", lambda _: tmp_path)
     monkeypatch.setattr(playbooks, "play", found.play)
     monkeypatch.setattr(converge, "converge", lambda name: found.play(name, "site"))
-    found.write("blog", [{"name": "blog-web", "archive": record.archive(Path("blog.tar"))}], record.Owner("blog"))
+    found.write("blog", [{"name": "blog-web"}], record.Owner("blog"))
     return found
 
 
