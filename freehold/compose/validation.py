@@ -7,7 +7,7 @@ from tempfile import TemporaryDirectory
 
 from freehold.compose import record
 from freehold.compose.plan import Plan
-from freehold.controller import playbooks
+from freehold.controller import playbooks, secrets
 from freehold.service_data import secret_versions
 
 # No rule depends on the content of an image.
@@ -22,7 +22,8 @@ def variables(plan: Plan) -> dict[str, object]:
 
 
 def problems(inventory: str, plan: Plan) -> list[str]:
-    """Return the reasons why `freehold validate` would refuse the entries of a plan. It changes no file."""
+    """Return the reasons why `freehold validate` would refuse the entries of a plan. The inventory stays."""
+    secrets.generate_for_new_lab(inventory)
     file = record.file_of(inventory)
     entries = [one.entry | {"image": f"{plan.project}@{DIGEST}"} for one in plan.applications]
     with TemporaryDirectory() as folder:

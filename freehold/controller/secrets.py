@@ -82,3 +82,9 @@ def generate(path: Path) -> list[str]:
         return []
     files.replace(path, f"---\n{HEAD}\n{yaml.safe_dump(known | missing)}", files.PRIVATE)
     return list(missing)
+
+
+def generate_for_new_lab(inventory: str) -> None:
+    """Give a lab that was never built its secrets. A check of its inventory would report each as missing."""
+    if (path := file(inventory)) and not path.exists() and not (path.parent / "pki").exists():
+        generate(path)

@@ -10,9 +10,8 @@ from freehold.operations.deploys import changed_images
 
 
 def validate(inventory: str) -> None:
-    """Check an inventory. A lab that was never built gets its secrets first, or each would be reported as missing."""
-    if (file := secrets.file(inventory)) and not file.exists() and not (file.parent / "pki").exists():
-        secrets.generate(file)
+    """Check an inventory."""
+    secrets.generate_for_new_lab(inventory)
     playbooks.play(inventory, "validate")
 
 
