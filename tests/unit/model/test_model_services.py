@@ -77,7 +77,7 @@ def test_the_schema_accepts_valid_entries_and_templates_and_shows_mistakes() -> 
     validator = jsonschema.Draft7Validator(json.loads(SCHEMA.read_bytes()))
     shop = yaml.safe_load((ROOT / "app/platform.yml").read_bytes())["topology_order_services"]
     validator.validate({"services": [*shop, *(SHOP | one for one in ENTRIES), "{{ hello }}"], "other": 1})
-    mistakes = {"replica": 2, "port": "eighty", "kind": "job", "needs": {"mysql": {}}, "task": {"warm": 99}}
+    mistakes = {"replica": 2, "port": "eighty", "kind": "cron", "needs": {"mysql": {}}, "task": {"warm": 99}}
     for key, wrong in mistakes.items():
         assert not validator.is_valid({"services": [SHOP | {key: wrong}]}), key
 
