@@ -201,8 +201,8 @@ def _relation_rules(services: Sequence[Service]) -> Iterator[str]:
                 yield f"`{key}` of {one.name} must name services (it has {_list(unknown)}). There are: {_list(kinds)}."
         if tasks := sorted({name for name in one.calls.values() if kinds.get(name) == "task"}):
             yield f"`calls` of {one.name} has the task {_list(tasks)}. Use its route or its queue instead."
-    if names := order.circle({one.name: one.after for one in services}):
-        yield f"`after` must not form a circle (it is {' after '.join(names)}). Remove one of them."
+    if circle := order.circle({one.name: one.after for one in services}):
+        yield f"`after` must not form a circle (it is {' after '.join(circle)}). Remove one of them."
 
 
 def _scaling_rules(scaled: Sequence[tuple[Service, Scaling]], groups: Groups) -> Iterator[str]:

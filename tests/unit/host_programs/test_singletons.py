@@ -5,7 +5,7 @@ from __future__ import annotations
 import itertools
 import json
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -144,7 +144,7 @@ def test_a_worker_keeps_its_lock_until_a_converge_changes_its_unit(machine: Mach
 def test_it_leaves_a_host_where_it_does_not_keep_running(
     machine: Machine, monkeypatch: pytest.MonkeyPatch, containers: str, stays: bool
 ) -> None:
-    found = {"same": itertools.repeat(["a"]), "none": itertools.repeat([])}
+    found: dict[str, Iterator[list[str]]] = {"same": itertools.repeat(["a"]), "none": itertools.repeat([])}
     listed = found.get(containers) or ([str(number)] for number in itertools.count())
     monkeypatch.setattr(progress, "glob", SimpleNamespace(escape=str, glob=lambda _: next(listed)))
     monkeypatch.setattr(progress, "STEADY_SECONDS", 0.001)
