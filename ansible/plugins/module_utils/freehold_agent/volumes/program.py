@@ -269,6 +269,9 @@ def open_(name: str, force: str = "") -> None:
 def close(name: str, moves: str = "") -> None:
     """Stop using a volume. Its files stay."""
     volume = Volume(name)
+    if not moves:  # a backup that runs now has lost its bucket's key, and would retry for a quarter of an hour
+        for action in ("stop", "reset-failed"):
+            run("systemctl", action, "freehold-volumes.service", check=False)
     with volume.locked():
         volume.close()
         try:
