@@ -343,6 +343,28 @@ def test_the_database_still_has_its_port_with_a_password(servers: Servers) -> No
         assert "authentication failed" in sql(servers, WHO, f"{login} password=changeme", service)
 
 
+@pytest.mark.parametrize(("port", "first"), [(5432, r"\0\0\0\x09\0\3\0\0\0"), (15432, "any"), (6379, r"PING\r\n")])
+def test_a_client_is_let_go_if_its_server_dies_while_it_connects(servers: Servers, port: int, first: str) -> None:
+    """The default of psycopg waits 130 s for such a connection, and most clients for ever."""
+    rule = (
+        "add table inet dead; add chain inet dead out { type filter hook output priority 0; }; add rule inet dead out"
+    )
+    servers.run("nft", f"{rule} meta skuid haproxy ip daddr 192.0.2.0/24 drop")
+    program = f"""
+        line = socket.create_connection((HOST, {port}), timeout=40)
+        line.sendall(b"{first}")
+        try:
+            print(line.recv(9))
+        except ConnectionResetError:
+            print(b"")
+    """
+    try:
+        assert python(servers, program) == "b''"
+    finally:
+        servers.run("nft", "delete table inet dead")
+        eventually(servers, "SELECT 1", "1")
+
+
 def test_clients_follow_the_primary_also_after_a_reload(servers: Servers) -> None:
     servers.run("systemd-run", "--uid=postgres", "patroni", "/etc/data2.yml")
     members = ["patronictl", "--config-file=/etc/freehold/patroni/patroni.yml"]
