@@ -4,10 +4,9 @@
 # archive first. `-e image=REGISTRY/REPOSITORY:TAG` copies the image from there. Otherwise the platform's registries
 # must have it. `--limit` deploys to some hosts only; the next run of site.yml deploys to the others.
 #
-# Migrations (`pre_deploy`) run once. Then the hosts are updated one at a time, and no request fails: a host tells the
-# edges to send requests elsewhere, finishes those it has, starts the new image, and takes requests again when it is
-# ready. If the new image does not become ready, the host returns to the previous image and the deploy ends. The new
-# image is recorded at the end.
+# Migrations (`pre_deploy`) run once. Then the hosts replace their replicas, and no request fails. If a new replica does
+# not become ready, or exits within `service_trial_seconds`, all hosts return to the previous image. Otherwise the image
+# is recorded. The hosts finish this by themselves if the run is interrupted (docs/decisions/0070-releases.md).
 #
 # With `-e canary=true` the first host tries the image before the others. The edges send it a small share of the
 # requests, then larger ones (haproxy_canary_percents, haproxy_canary_seconds). If it fails more requests than the other
@@ -140,13 +139,6 @@
         __service_pre_deploy_images: >-
           {{ __service_images | combine(dict(__service_deployed | product([__deploy_image]))) }}
 
-    # Only they find out whether the image runs.
-    - name: Find the hosts that run a singleton
-      ansible.builtin.group_by:
-        key: deploy_singletons
-      changed_when: false
-      when: __service_pulled.locked | length > 0
-
 - name: Let PgBouncer forget statements from before the migrations
   hosts: postgres
   strategy: freehold.platform.freehold
@@ -265,51 +257,17 @@
           the previous image again; the other hosts and the record have not changed.
       when: __deploy_reason | length > 0
 
-- name: Replace the image, one host at a time
-  hosts: [deploy_singletons, deploy_targets]
-  <<: *play
-  serial: 1
-  tasks:
-    - name: Deploy to this host
-      vars:
-        __service_deployed: "{{ service | split(',') }}"
-      block:
-        - name: Replace the image
-          ansible.builtin.include_role:
-            name: service
-            tasks_from: deploy.yml
-          vars:
-            __service_images: >-
-              {{ __service_recorded.images | combine(dict(__service_deployed | product([__deploy_image]))) }}
-      rescue:
-        - name: Return to the previous image
-          ansible.builtin.include_role:
-            name: service
-            tasks_from: deploy.yml
-
-        - name: Report why the image was not deployed
-          ansible.builtin.fail:
-            msg: >-
-              {{ image }} was not deployed: {{ ansible_failed_result.msg | default(ansible_failed_result) }}
-              {{ inventory_hostname }} runs the previous image again, and the record still names that one. Hosts that
-              already run the new image: {{ ansible_play_hosts_all[: ansible_play_hosts_all.index(inventory_hostname)] |
-              join(', ') | default('none', true) }}. Deploy a working image, or run site.yml to return these hosts to
-              the previous one.
-
-- name: Record the deployed image
+- name: Release the image
   hosts: deploy_targets
   <<: *play
   tasks:
-    - name: Write the record
+    - name: Let the hosts replace their replicas
       ansible.builtin.include_role:
         name: service
-        tasks_from: record.yml
+        tasks_from: release.yml
       vars:
         __service_deployed: "{{ service | split(',') }}"
         __service_deployed_image: "{{ __deploy_image }}"
-
-    - name: Mark the deploy on the dashboards
-      community.general.syslogger:
-        ident: freehold-deploy
-        msg: "freehold-deploy {{ service }} {{ __deploy_image }}"
-      run_once: true  # noqa: run-once[task]
+        __service_images: >-
+          {{ __service_recorded.images
+             | combine(dict(__deploy_tried | product([__deploy_image])) if 'deploy_canary' in group_names else {}) }}

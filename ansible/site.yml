@@ -245,6 +245,7 @@
   <<: *play
   roles:
     - role: service
+      vars: {__service_is_tolerant: true}
 
 - name: Replace replicas that run with outdated settings or secrets, one host at a time
   hosts: roll_service
@@ -338,3 +339,6 @@
     - name: Remove the last notes of changed files
       freehold.platform.config_files:
       register: __site_notes
+
+- name: Report broken services
+  import_playbook: broken_services.yml

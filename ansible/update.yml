@@ -97,6 +97,7 @@
   tasks:
     - name: Bring the host back
       ansible.builtin.import_tasks: tasks/resume.yml
+      vars: {__service_is_tolerant: true}
 
 - name: Check all hosts before the first one stops
   hosts: "{{ 'all' if groups['update_due'] | default([]) else 'update_due' }}"
@@ -106,6 +107,7 @@
   tasks:
     - name: Wait until every cluster is healthy
       ansible.builtin.import_tasks: tasks/whole.yml
+      vars: {__service_is_tolerant: true}
 
     - name: Look for the virtual IP
       ansible.builtin.command: ip -4 address show to {{ topology_vip }}
@@ -196,3 +198,6 @@
     - name: Let alerts end, and allow new ones
       ansible.builtin.include_role: {name: alertmanager, tasks_from: silence}
       vars: {__alertmanager_silence_seconds: 90}
+
+- name: Report broken services
+  import_playbook: broken_services.yml

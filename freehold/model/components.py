@@ -102,6 +102,7 @@ COMPONENTS = {
         {"replicas": 9108, "replica_checks": 9107},
         (
             Unit("freehold-replicas.service", Stop.FIRST),
+            Unit("freehold-releases.service", Stop.FIRST),
             Unit("freehold-singletons.service", Stop.FIRST),
             Unit("svc-*@*.service", Stop.SERVICES, is_shown=False),
         ),

@@ -352,6 +352,32 @@ def singleton_services(
     ]
 
 
+def released_services(
+    services: list[dict[str, Any]], groups: dict[str, list[str]], network_prefix: str
+) -> dict[str, dict[str, Any]]:
+    """Return what a host needs to know to take part in the releases of its services."""
+    scaled = keeper_services([one for one in services if one["scaling"]], groups, network_prefix)
+    shares = {one["name"]: {key: one[key] for key in ("name", "hosts", "min", "max")} for one in scaled}
+    return {
+        one["name"]: {
+            "service": _moving(one, network_prefix)
+            | {"replicas": int(one["least"]), "pre_deploy": _runs_once(one)}
+            | {"is_singleton": one["singleton"], "is_task": bool(one["task"])},
+            "scaling": shares.get(one["name"], {}),
+            "has_schedules": bool(one["schedules"]),
+        }
+        for one in services
+    }
+
+
+def release_leaders(services: list[dict[str, Any]], groups: dict[str, list[str]]) -> dict[str, Any]:
+    """Return what a host needs to know to lead the release of any service."""
+    return {
+        "hosts": {one["name"]: preferred_hosts(one, groups) for one in services},
+        "prepared": [one["name"] for one in services if _runs_once(one)],
+    }
+
+
 def _moving(service: Mapping[str, Any], network_prefix: str) -> dict[str, Any]:
     more = {"drain_seconds": int(service["drain_seconds"]), "is_called": service["is_called"]}
     return _reached(service, network_prefix) | more
@@ -362,5 +388,8 @@ class FilterModule:
 
     def filters(self) -> dict[str, Any]:
         """Return them by name."""
-        filters = (keeper_services, read_schedules, secret_clashes, service_files, service_memory, watched_services)
-        return {one.__name__: one for one in (*filters, singleton_services, missing_file_secrets, without_contents)}
+        filters = (
+            *(service_files, without_contents, read_schedules, service_memory, secret_clashes, missing_file_secrets),
+            *(keeper_services, watched_services, singleton_services, released_services, release_leaders),
+        )
+        return {one.__name__: one for one in filters}

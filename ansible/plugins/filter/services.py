@@ -82,6 +82,15 @@ def ordered_services(services: Sequence[Entry]) -> list[str]:
     ]
 
 
+def held_back(services: Sequence[Entry], failed: Collection[str], new: Collection[str]) -> list[str]:
+    """Return the `failed` services, and the `new` ones that would start after one of these."""
+    after, found = {one["name"]: one["after"] for one in services}, set(failed)
+    for name in (name for wave in order.waves(after) for name in wave):
+        if name in new and found.intersection(after[name]):
+            found.add(name)
+    return sorted(found)
+
+
 def preferred_hosts(service: Entry, groups: model.Groups) -> list[str]:
     """Return the hosts of a service, in the order in which they do what only one does. Singletons spread over them."""
     hosts = sorted(groups[service["hosts"]])
@@ -105,7 +114,7 @@ class FilterModule:
         """Return them by name."""
         filters = (
             *(with_compose, numbered, complete_services, with_other_keys, replica_network),
-            *(call_address, start_waves, ordered_services, led_by),
+            *(call_address, start_waves, ordered_services, held_back, led_by),
             *(service_refusals, shape_problems, model.text_problems),
         )
         return {one.__name__: one for one in filters}

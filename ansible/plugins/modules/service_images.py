@@ -1,18 +1,14 @@
 #!/usr/bin/python
-"""Read or write the record of each service's image and replicas, and of the number of hosts; list the history."""
+"""Read the record of each service's image, and read or write the numbers of replicas and hosts; list the history."""
 
 from __future__ import annotations
 
-import json
-import re
-from pathlib import Path
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.etcd import UnreachableError
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.releases.image_files import configured
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.host import (
-    HOME,
-    QUADLETS,
     remembered_spread,
 )
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.record import (
@@ -26,23 +22,21 @@ from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.s
 
 DOCUMENTATION = r"""
 module: service_images
-short_description: Read or write the record of each service's image and replicas, and of the number of hosts
+short_description: Read the record of each service's image, and read or write the numbers of replicas and hosts
 description:
   - C(read) returns the recorded image of each service, and its number of replicas if a playbook or the autoscaler set
     it. A service without a record gets the first image from the inventory. If etcd does not answer, it is the image
     that is configured on this host.
-  - C(written) records the given images, and adds the change to the history of each service.
   - C(listed) returns the histories of all services that were ever recorded.
   - C(scaled) records the number of replicas of a service on all hosts together, or the number of hosts of a tier.
 options:
-  state: {type: str, choices: [read, written, listed, scaled], default: read}
+  state: {type: str, choices: [read, listed, scaled], default: read}
   by: {description: Name of the user who changes the record., type: str, default: ""}
   services:
     description: Services, each with C(name), and C(image) or, for C(scaled), C(replicas). Not used for C(listed).
     type: list
     elements: dict
     default: []
-  declared: {description: "For C(written), the inventory's C(image) by service, if it was deployed.", type: dict}
   tiers:
     description: Tiers to scale, each with C(name) and C(hosts).
     type: list
@@ -80,15 +74,6 @@ histories:
   type: dict
   returned: for C(listed)
 """
-
-
-def configured(name: str) -> str:
-    """Return the image that is configured on this host; empty if there is none."""
-    unit, single_run = Path(QUADLETS, f"svc-{name}@.container"), Path(HOME, name, "user.json")
-    if not unit.exists():  # a task has none
-        return str(json.loads(single_run.read_bytes())["image"]) if single_run.exists() else ""
-    found = re.search(r"^Image=[^/]+/(.+)$", unit.read_text(encoding="utf-8"), re.MULTILINE)
-    return found.group(1) if found else ""
 
 
 def read(module: AnsibleModule) -> None:
@@ -131,22 +116,6 @@ def read(module: AnsibleModule) -> None:
     )
 
 
-def write(module: AnsibleModule) -> None:
-    """Record the given images."""
-    record = Record(module.params["record"])
-    images = {service["name"]: service["image"] for service in module.params["services"]}
-    try:
-        if module.check_mode:
-            changed = any(record.image(name) != image for name, image in images.items())
-        else:
-            changed = bool([name for name, image in images.items() if record.write(name, image, module.params["by"])])
-            for name, image in module.params["declared"].items():
-                record.declare(name, image)
-    except UnreachableError as error:
-        module.fail_json(msg=f"the images {images} were not recorded because etcd does not answer: {error}")
-    module.exit_json(changed=changed, images=images, unrecorded=[], reachable=True)
-
-
 def scale(module: AnsibleModule) -> None:
     """Record the wanted number of replicas or hosts."""
     record = Record(module.params["record"])
@@ -185,15 +154,14 @@ def list_all(module: AnsibleModule) -> None:
 def main() -> None:
     """Run the module."""
     specification: dict[str, Any] = {
-        "state": {"type": "str", "choices": ["read", "written", "listed", "scaled"], "default": "read"},
+        "state": {"type": "str", "choices": ["read", "listed", "scaled"], "default": "read"},
         "by": {"type": "str", "default": ""},
         "services": {"type": "list", "elements": "dict", "default": []},
-        "declared": {"type": "dict", "default": {}},
         "tiers": {"type": "list", "elements": "dict", "default": []},
         "record": ARGUMENTS,
     }
     module = AnsibleModule(argument_spec=specification, supports_check_mode=True)
-    {"read": read, "written": write, "listed": list_all, "scaled": scale}[module.params["state"]](module)
+    {"read": read, "listed": list_all, "scaled": scale}[module.params["state"]](module)
 
 
 if __name__ == "__main__":

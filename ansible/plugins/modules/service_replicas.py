@@ -3,30 +3,31 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Container
-from contextlib import ExitStack
+import math
+from collections.abc import Callable, Container, Mapping
+from contextlib import AbstractContextManager, ExitStack, nullcontext, suppress
+from itertools import product
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.etcd import UnreachableError
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.processes import FailedError
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.releases.board import Board
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.host import (
     PROGRAMS,
     SINGLETONS,
     HostProxy,
     Service,
-    Units,
     alone,
     difference,
     open_volumes,
     settle,
     stop_after_last_request,
-    wait_ready,
 )
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.record import ARGUMENTS, Record
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.steps import Machine, Steps
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.singletons import locks
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import wait_for
-from ansible_collections.freehold.platform.plugins.module_utils.service_rolling import Roll
 from ansible_collections.freehold.platform.plugins.module_utils.service_timers import Timers
 
 DOCUMENTATION = r"""
@@ -57,6 +58,10 @@ options:
   images: {description: Image of each service by name., type: dict, required: true}
   unrecorded: {description: Services that have no record., type: list, elements: str, default: []}
   declared: {description: "For C(running), the inventory's C(image) to record, by service.", type: dict, default: {}}
+  tolerant:
+    description: Whether to return the services that fail in C(broken). Otherwise the module fails after all steps.
+    type: bool
+    default: false
   deploying:
     description: >-
       Services that will be deployed afterwards. C(running) does not return them as running with older files, and
@@ -71,6 +76,7 @@ options:
     suboptions:
       registry: {description: Address and port of the registry., type: str, required: true}
       record: {description: How to reach etcd., type: dict, required: true}
+      host: {description: Name of this host., type: str, required: true}
       by: {description: Name of the user who runs this., type: str, required: true}
       schedules: {description: The schedules of each service. C(running) starts their timers., type: dict}
       volumes: {description: The volumes of this host with their services., type: dict}
@@ -84,7 +90,8 @@ options:
 
 RETURN = r"""
 did: {description: The changes in words., returned: always, type: list}
-locked: {description: Singletons that run on this host., returned: always, type: list}
+broken: {description: The reason for each service that has failed., returned: always, type: dict}
+unprepared: {description: Those of them whose volumes or one-off container have failed., returned: always, type: list}
 stale: {description: Services whose replicas run with older files., returned: always, type: list}
 """
 
@@ -92,134 +99,95 @@ stale: {description: Services whose replicas run with older files., returned: al
 STATES = ["retired", "first", "running", "rolled", "scaled", "prepared", "pulled", "ready"]
 
 
+def _service(entry: Mapping[str, Any], image: str) -> Service:
+    return Service(
+        name=entry["name"],
+        kind=entry["kind"],
+        network=entry["gateway"].rpartition(".")[0],
+        replicas=int(entry["replicas"]),
+        port=int(entry["port"]),
+        health=entry["health"],
+        drain_seconds=int(entry["drain_seconds"]),
+        image=image,
+        pre_deploy=bool(entry["pre_deploy"] or entry.get("is_job")),
+        is_singleton=bool(entry.get("singleton")),
+        is_called=bool(entry.get("is_called")),
+        is_standard=entry.get("confinement") == "standard",
+        is_task=bool(entry.get("task")),
+        start_seconds=entry.get("start_seconds"),
+    )
+
+
 class Host:
-    """The services of one host."""
+    """The services of one host. A step that fails for a service is its last one, and the others go on."""
 
     def __init__(self, module: AnsibleModule) -> None:
-        params, platform = module.params, module.params["platform"]
-        self._module = module
-        self._lock = ExitStack()
-        self._units = Units()
-        self._proxy = HostProxy(platform["socket"])
-        self._ready_seconds: int = platform["ready_seconds"]
-        self._announce_seconds: int = platform["announce_seconds"]
-        self._unrecorded: list[str] = params["unrecorded"]
-        self._deploying: list[str] = params["deploying"]
-        self._services = [
-            Service(
-                name=service["name"],
-                kind=service["kind"],
-                network=service["gateway"].rpartition(".")[0],
-                replicas=int(service["replicas"]),
-                port=int(service["port"]),
-                health=service["health"],
-                drain_seconds=int(service["drain_seconds"]),
-                image=f"{platform['registry']}/{params['images'][service['name']]}",
-                pre_deploy=bool(service["pre_deploy"] or service.get("is_job")),
-                is_singleton=bool(service.get("singleton")),
-                is_called=bool(service.get("is_called")),
-                is_standard=service.get("confinement") == "standard",
-                is_task=bool(service.get("task")),
-                start_seconds=service.get("start_seconds"),
+        self._module, self._params, self._platform = module, module.params, module.params["platform"]
+        platform, images = self._platform, self._params["images"]
+        seconds = platform["ready_seconds"], platform["announce_seconds"]
+        self.machine = Machine(HostProxy(platform["socket"]), *seconds, platform["volumes"], module.check_mode)
+        self._units, self._do = self.machine.units, self.machine.do
+        self._all = [
+            Steps(
+                self.machine,
+                _service(one, f"{platform['registry']}/{images[one['name']]}"),
+                has_schedules=bool(platform["schedules"].get(one["name"])),
+                is_scaled=bool(one.get("scaling")),
             )
-            for service in params["services"]
+            for one in self._params["services"]
         ]
-        self._scaled = [service["name"] for service in params["services"] if service.get("scaling")]
-        self._schedules: dict[str, list[dict[str, str]]] = platform["schedules"]
-        self._timers = Timers(one for each in self._schedules.values() for one in each)
-        self._volumes: dict[str, list[str]] = platform["volumes"]
-        self.did: list[str] = []
+        self._timers = Timers(one for each in platform["schedules"].values() for one in each)
         self.stale: list[str] = []
-
-    @property
-    def locked(self) -> list[str]:
-        """The singletons that run on this host."""
-        return [service.name for service in self._services if service.has_lock]
+        self.broken: dict[str, str] = {}
+        self.unprepared: list[str] = []
 
     def run(self, state: str) -> None:
         """Bring the host to a state; in check mode, only report what would be done."""
-        with self._lock:
-            self._take_lock()
-            self._reach(state)
-
-    def _take_lock(self) -> None:
-        self._lock.enter_context(alone(self._module.params["platform"]["lock_seconds"]))
-
-    def _reach(self, state: str) -> None:
         if state == "pulled":
-            self._require_converged()
-            self._pull()
+            self._each(Steps.require_converged, Steps.pull, is_locked=False)
         elif state == "prepared":
-            self._pull()
-            self._prepare([service for service in self._services if service.pre_deploy])
+            self._each(Steps.prepare, is_locked=False)
         elif state == "retired":
             self._retire()
         elif state == "rolled":
-            self._pull()
-            for service in self._services:
-                self._roll(service)
-            self._stand_by()
-            self._stop_surplus()
-            # When a replica fails during a roll, systemd starts it again, perhaps already with the new files. Then it
-            # is not older than they are, so the next roll does not replace it. But the failed roll has left it drained.
-            self._take_requests()
+            self._each(self._stand_by_first, Steps.roll)
         elif state == "scaled":
-            for service in self._services:
-                self._scale(service)
+            self._each(self._scale)
         elif state == "ready":
-            self._wait()
+            self._each(self._wait, is_locked=False)
         else:
             self._run()
             if state == "running":
                 self._keep_timers()
+                self._notice_releases()
 
-    def _require_converged(self) -> None:
-        """Raise FailedError if an entry has changed in a way that a deploy cannot apply."""
-        if moved := [one.name for one in self._services if self._units.has_moved(one)]:
-            raise FailedError(f"`kind` or `number` of {', '.join(moved)} has changed. Run `freehold converge` first.")
-        # Nothing would replace the replicas that run without a lock.
-        if new := [one.name for one in self._services if one.is_singleton and not one.needs_lock]:
-            raise FailedError(f"This host does not have the singleton {new[0]} yet. Run `freehold converge` first.")
-        names, opened = {one.name for one in self._services}, open_volumes()
-        if new := [name for name, users in self._volumes.items() if name not in opened and names & set(users)]:
-            raise FailedError(f"This host does not have the volume {new[0]} yet. Run `freehold converge` first.")
+    def _each(
+        self, *steps: Callable[[Steps], object], of: Container[str] | None = None, is_locked: bool = True
+    ) -> None:
+        """Take each step for all services, or for some, before the next step."""
+        for step, one in product(steps, self._all):
+            if (name := one.service.name) not in self.broken and (of is None or name in of):
+                try:
+                    with self._alone(name) if is_locked else nullcontext():
+                        step(one)
+                except FailedError as error:
+                    self.broken[name] = str(error)
 
-    def _do(self, what: str) -> bool:
-        """Add a change to the result; return whether to make it, which is false in check mode."""
-        self.did.append(what)
-        return not self._module.check_mode
+    def _alone(self, name: str) -> AbstractContextManager[None]:
+        return alone(name, self._platform["lock_seconds"])
 
-    def _pull(self) -> None:
-        used = (
-            one.image for one in self._services if one.replicas or one.is_singleton or self._schedules.get(one.name)
-        )
-        for image in dict.fromkeys(used):
-            if not self._units.has_image(image) and self._do(f"pulled {image}"):
-                self._units.pull(image)
-
-    def _wait(self) -> None:
+    def _wait(self, one: Steps) -> None:
         started = self._units.started()
-        for unit, (service, replica) in self._wanted().items():
-            # The number of the others follows the load, and can have changed since the record was read.
-            if replica == 1 or unit in started:
-                wait_ready(self._units, self._proxy, service, replica, self._ready_seconds)
+        # The number of the others follows the load, and can have changed since the record was read.
+        replicas = [replica for replica in one.numbers() if replica == 1 or one.service.unit(replica) in started]
+        one.wait(replicas, is_patient=not self._params["tolerant"])
 
-    def _scale(self, service: Service) -> None:
-        what = difference(self._units, service)
-        names = [service.unit(replica) for replica in what.missing]
-        done = [f"started {', '.join(names)}"] * bool(names) + [f"stopped {', '.join(what.surplus)}"] * bool(
-            what.surplus
-        )
+    def _scale(self, one: Steps) -> None:
+        what = difference(self._units, one.service)
+        changes = {"started": list(map(one.service.unit, what.missing)), "stopped": what.surplus}
+        done = [f"{verb} {', '.join(units)}" for verb, units in changes.items() if units]
         if done and self._do("; ".join(done)):
-            settle(self._units, self._proxy, service, what, self._ready_seconds)
-
-    def _prepare(self, services: list[Service]) -> None:
-        for service in services:
-            if self._do(f"ran {service.one_off}"):
-                # A job can take an hour. Meanwhile the host must go on to follow the load.
-                self._lock.close()
-                self._units.start(service.one_off)
-                self._take_lock()
+            settle(self._units, self.machine.proxy, one.service, what, self.machine.ready_seconds)
 
     def _volume(self, *words: str) -> list[str]:
         """Run the program for volumes, and return what it has changed."""
@@ -228,79 +196,62 @@ class Host:
             raise FailedError(f"{words[0]} of the volume {words[1]} failed: {err.strip()}")
         return [line.strip() for line in out.splitlines()]
 
-    def _open_volumes(self) -> None:
-        names = {service.name for service in self._services}
-        for name in (name for name, users in self._volumes.items() if names.intersection(users)):
+    def _open_volumes(self, one: Steps) -> None:
+        for name in (name for name, users in self.machine.volumes.items() if one.service.name in users):
             if not self._module.check_mode:
-                self.did += self._volume("open", name, *["force"] * self._module.params["platform"]["from_backup"])
+                self.machine.did += self._volume("open", name, *["force"] * self._platform["from_backup"])
             elif name not in open_volumes():
-                self.did.append(f"opened the volume {name}")
+                self._do(f"opened the volume {name}")
 
     def _close_volumes(self) -> None:
         for name in open_volumes():
-            if name not in self._volumes and self._do(f"closed the volume {name}"):
-                moves = name in self._module.params["platform"]["all_volumes"]
-                for warning in self._volume("close", name, *["moves"] * moves):
+            if name not in self.machine.volumes and self._do(f"closed the volume {name}"):
+                for warning in self._volume("close", name, *["moves"] * (name in self._platform["all_volumes"])):
                     self._module.warn(warning)
 
     def _run(self) -> None:
-        self._open_volumes()
-        started = self._units.started()
-        # The deploy starts these. Their recorded image may not run at all, or not with the next one's settings.
-        later = set(self._deploying) - set(self._unrecorded)
-        self.stale = [
-            service.name
-            for service in self._services
-            if service.name not in self._deploying
-            and any(started[unit] < service.changed_at() for unit in self._active(service, started))
-        ]
-        first = [service for service in self._services if service.name in self._unrecorded]
-        if (first or self._missing(started, later)) and not self._module.check_mode:
-            self._pull()
+        self._each(self._open_volumes)
+        first, deploying, started = self._params["unrecorded"], self._params["deploying"], self._units.started()
+        oldest = {one.service: min(one.start_times(started), default=math.inf) for one in self._all}
+        stale = [one for one, since in oldest.items() if one.name not in deploying and since < one.changed_at()]
         # A new database has no tables yet.
-        renewed = [
-            service
-            for service in self._services
-            if service.name in self.stale
-            and any(started[unit] < service.needs_changed_at() for unit in self._active(service, started))
-        ]
-        self._prepare([service for service in dict.fromkeys(first + renewed) if service.pre_deploy])
-        self._stand_by()
-        if (missing := self._missing(self._units.started(), later)) and self._do(f"started {', '.join(missing)}"):
-            self._units.start(*missing)
-            for service, replica in missing.values():
-                wait_ready(self._units, self._proxy, service, replica, self._ready_seconds)
-        self._take_requests(later)
-        self._stop_surplus(later)
-        self._record(first)
+        renewed = [one.name for one in stale if oldest[one] < one.needs_changed_at()]
+        self._each(Steps.prepare, of=first + renewed, is_locked=False)
+        self.unprepared = list(self.broken)
+        self._each(self._stand_by_first, Steps.stand_by)
+        # The deploy starts the others. Their recorded image may not run at all, or not with the next one's settings.
+        now = {one.name for one in oldest if one.name in first or one.name not in deploying}
+        started, starting = self._units.started(), {}
+        self._each(lambda one: starting.update({one.service: one.start(started)}), of=now)
 
-    def _missing(self, started: Container[str], later: Container[str]) -> dict[str, tuple[Service, int]]:
-        return {unit: one for unit, one in self._wanted().items() if unit not in started and one[0].name not in later}
+        def wait(one: Steps) -> None:
+            # A strict service of a released inventory may exit until its stores are up.
+            one.wait(starting[one.service], is_patient=not one.service.is_standard)
+            one.wait(one.take_requests(), is_patient=True)
 
-    def _stand_by(self) -> None:
-        """Let this host run its singletons. If it could not before, wait until some host has the lock."""
-        for service in self._services:
-            if not service.is_singleton:
-                if service.standby.exists() and self._do(f"let {service.name} run without a lock"):
-                    self._units.stand_down(service.name)
-                continue
-            before = service.standby.read_text(encoding="utf-8") if service.standby.exists() else ""
-            if before != service.image and self._do(f"kept {service.image} for {service.name}"):
-                self._pull()
-                self._units.stand_by(service)
-                if not before:
-                    self._await_lock(service)
+        self._each(wait, Steps.stop_leftover, of=now)
+        self._each(Steps.take_requests, of=set(deploying) - now)
+        self.stale = [one.name for one in stale if one.name not in self.unprepared]
+        # New files can be the repair.
+        self.broken = {name: why for name, why in self.broken.items() if name not in self.stale}
+        self._record([one.name for one in oldest if one.name in first and one.name not in self.broken])
 
-    def _await_lock(self, service: Service) -> None:
-        record, key = Record(self._module.params["platform"]["record"]), locks.PREFIX + service.name
+    def _stand_by_first(self, one: Steps) -> None:
+        """Let this host run a singleton that it could not run before, and wait until some host has the lock."""
+        service = one.service
+        if not service.is_singleton or service.standby.exists() or self._module.check_mode:
+            return
+        one.stand_by()
+        record, key = Record(self._platform["record"]), locks.PREFIX + service.name
         if not wait_for(lambda: service.has_lock or record.get(key)[0], 2 * locks.LEASE_SECONDS):
             raise FailedError(f"no host takes the lock of {service.name}:\n{self._units.journal(SINGLETONS)}")
-        if service.name in self._unrecorded and not wait_for(lambda: service.has_lock, 2 * locks.LEASE_SECONDS):
+        is_new = service.name in self._params["unrecorded"]
+        if is_new and not wait_for(lambda: service.has_lock, 2 * locks.LEASE_SECONDS):
             raise FailedError(f"{service.name} is new, but another host has its lock: {record.get(key)[0]}")
 
     def _keep_timers(self) -> None:
         if (timers := self._timers.stopped()) and self._do(f"started {', '.join(timers)}"):
-            self._pull()
+            self._each(Steps.pull, is_locked=False)
             self._timers.start(timers)
         self._remove_timers("*")
 
@@ -308,81 +259,45 @@ class Host:
         if (timers := self._timers.surplus(service)) and self._do(f"removed {', '.join(timers)}"):
             self._timers.remove(timers)
 
-    def _record(self, first: list[Service]) -> None:
-        platform = self._module.params["platform"]
-        record = Record(platform["record"])
-        for name, image in self._module.params["declared"].items():
-            if self._do(f"recorded the inventory's image of {name}"):
+    def _record(self, first: list[str]) -> None:
+        record = Record(self._platform["record"])
+        for name, image in self._params["declared"].items():
+            if name not in self.broken and self._do(f"recorded the inventory's image of {name}"):
                 record.declare(name, image)
-        if first and self._do(f"recorded {', '.join(service.name for service in first)}"):
-            for service in first:
-                record.write_first(service.name, self._module.params["images"][service.name], platform["by"])
+        if first and self._do(f"recorded {', '.join(first)}"):
+            for name in first:
+                record.write_first(name, self._params["images"][name], self._platform["by"])
 
-    def _wanted(self) -> dict[str, tuple[Service, int]]:
-        return {service.unit(r): (service, r) for service in self._services for r in self._numbers(service)}
-
-    def _numbers(self, service: Service) -> list[int]:
-        """Return the replicas that this host should run."""
-        if service.is_singleton:
-            return (self._units.alive_of(service) or [1]) if service.has_lock else []
-        return list(range(1, service.replicas + 1))
-
-    def _active(self, service: Service, started: dict[str, float]) -> list[str]:
-        replicas = self._units.alive_of(service) if service.is_singleton else self._numbers(service)
-        return [unit for unit in map(service.unit, replicas) if unit in started]
+    def _notice_releases(self) -> None:
+        """If a release has ended since the playbook read the record, the files may have its previous image again."""
+        if self._module.check_mode:
+            return
+        with suppress(UnreachableError):
+            recorded = (board := Board(self._platform["record"])).images()
+            for name in (one.service.name for one in self._all):
+                if recorded.get(name, image := self._params["images"][name]) != image:
+                    board.mark_due(name, [self._platform["host"]])
 
     def _retire(self) -> None:
         # A network cannot change while containers use it. So a service with a new number starts like a new one.
-        staying = {service.name for service in self._services if not self._units.has_moved(service)}
+        staying = {one.service.name: one for one in self._all if not self._units.has_moved(one.service)}
         alive, kept = self._units.alive(), set()
-        for service in (one for one in self._services if one.name in staying):
-            own = {unit for unit in alive if unit.startswith(f"svc-{service.name}@")}
+        for name, one in staying.items():
+            service, own = one.service, {unit for unit in alive if unit.startswith(f"svc-{name}@")}
             # A service that was a singleton can run as replica 2. That one serves until replica 1 has started.
             is_last = service.replicas and own == {service.unit(2)}
-            kept |= own if service.is_singleton or is_last else set(map(service.unit, self._numbers(service)))
-        self._stop([unit for unit in alive if unit not in kept])
-        self._close_volumes()
-        for name in sorted(self._units.known() - staying):
-            self._remove_timers(name)
-            if self._do(f"removed the service {name}"):
-                self._units.forget(name)
-
-    def _stop(self, surplus: list[str]) -> None:
-        if surplus and self._do(f"stopped {', '.join(surplus)}"):
-            stop_after_last_request(self._units, self._proxy, self._services, surplus)
-
-    def _stop_surplus(self, later: Collection[str] = ()) -> None:
-        """Stop the replicas that `retired` has left running."""
-        alive = self._units.alive()
-        fixed = (one for one in self._services if one.replicas == 1 and one.name not in (*self._scaled, *later))
-        self._stop([one.unit(2) for one in fixed if one.unit(2) in alive and not self._module.check_mode])
-
-    def _take_requests(self, later: Container[str] = ()) -> None:
-        """Let replicas that were left drained take requests again. Wait for them, unless they are deployed `later`."""
-        for service in self._services:
-            if not service.is_proxied or (self._module.check_mode and self.did):
-                continue
-            for replica in self._proxy.held(service):
-                if replica in self._numbers(service) and self._do(f"undrained {service.name} {replica}"):
-                    self._proxy.undrain(service, replica)
-                    if service.name not in later:
-                        wait_ready(self._units, self._proxy, service, replica, self._ready_seconds)
-            if self._proxy.is_announced(service) and self._do(f"undrained {service.name}"):
-                self._proxy.withdraw(service)
-
-    def _roll(self, service: Service) -> None:
-        started = self._units.started()
-        old = [r for r in self._numbers(service) if started.get(service.unit(r), 0) < service.changed_at()]
-        if not old or not self._do(f"replaced {', '.join(service.unit(r) for r in old)}"):
-            return
-        roll = Roll(self._units, self._proxy, service, self._ready_seconds, self._announce_seconds)
-        if service.is_singleton and service.is_web:
-            roll.next_to(old)
-            return
-        if service.is_singleton:  # it can have had more replicas until now
-            self._stop(list(map(service.unit, old[1:])))
-            old = old[:1]
-        roll.in_place(old, is_last=len(self._active(service, started)) <= 1)
+            kept |= own if service.is_singleton or is_last else set(map(service.unit, one.numbers()))
+        surplus, gone = [unit for unit in alive if unit not in kept], sorted(self._units.known() - staying.keys())
+        with ExitStack() as held:
+            for name in sorted({*gone, *(unit.removeprefix("svc-").partition("@")[0] for unit in surplus)}):
+                held.enter_context(self._alone(name))
+            if surplus and self._do(f"stopped {', '.join(surplus)}"):
+                stop_after_last_request(self._units, self.machine.proxy, [one.service for one in self._all], surplus)
+            self._close_volumes()
+            for name in gone:
+                self._remove_timers(name)
+                if self._do(f"removed the service {name}"):
+                    self._units.forget(name)
 
 
 def main() -> None:
@@ -393,6 +308,7 @@ def main() -> None:
         "images": {"type": "dict", "required": True},
         "unrecorded": {"type": "list", "elements": "str", "default": []},
         "declared": {"type": "dict", "default": {}},
+        "tolerant": {"type": "bool", "default": False},
         "deploying": {"type": "list", "elements": "str", "default": []},
         "platform": {
             "type": "dict",
@@ -400,6 +316,7 @@ def main() -> None:
             "options": {
                 "registry": {"type": "str", "required": True},
                 "record": ARGUMENTS,
+                "host": {"type": "str", "required": True},
                 "by": {"type": "str", "required": True},
                 "schedules": {"type": "dict", "default": {}},
                 "volumes": {"type": "dict", "default": {}},
@@ -414,13 +331,17 @@ def main() -> None:
     }
     module = AnsibleModule(argument_spec=specification, supports_check_mode=True)
     host = Host(module)
+    did = host.machine.did
     try:
         host.run(module.params["state"])
     except OSError as error:
-        module.fail_json(msg=str(error), did=host.did)
+        module.fail_json(msg=str(error), did=did)
     except UnreachableError as error:
-        module.fail_json(msg=f"the images were not recorded because etcd does not answer: {error}", did=host.did)
-    module.exit_json(changed=bool(host.did or host.stale), did=host.did, stale=host.stale, locked=host.locked)
+        module.fail_json(msg=f"the images were not recorded because etcd does not answer: {error}", did=did)
+    if host.broken and not module.params["tolerant"]:
+        module.fail_json(msg="\n".join(host.broken.values()), did=did)
+    found = {"stale": host.stale, "broken": host.broken, "unprepared": host.unprepared}
+    module.exit_json(changed=bool(did or host.stale), did=did, **found)
 
 
 if __name__ == "__main__":

@@ -18,6 +18,15 @@
     - __service_written.changed_files | intersect(__service_agent_files | map(attribute='dest')) | length > 0
     - not ansible_check_mode and 'freehold-replicas' not in (__service_kept | default({})).started | default([])
 
+- name: Restart freehold-releases
+  ansible.builtin.systemd_service:
+    name: freehold-releases
+    state: restarted
+  listen: Restart the agents
+  when:
+    - __service_written.changed_files | intersect(__service_releases_files[:2] | map(attribute='dest')) | length > 0
+    - not ansible_check_mode and 'freehold-releases' not in (__service_kept | default({})).started | default([])
+
 - name: Schedule the replacement of outdated replicas
   ansible.builtin.group_by:
     key: roll_service

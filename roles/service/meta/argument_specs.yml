@@ -19,6 +19,16 @@ argument_specs:
           second, must notice it within this time.
         type: int
         default: 2
+      service_trial_seconds:
+        description: Number of seconds for which a new replica must keep running. Otherwise all hosts go back.
+        type: int
+        default: 30
+      service_report:
+        description: >-
+          File on the controller that gets the broken services, in JSON. The playbook then ends without a failure.
+          C(freehold) sets it, to report them after its other work.
+        type: str
+        default: ""
       service_deploying:
         description: >-
           Services that ansible/deploy.yml deploys afterwards, given on the command line of site.yml. Their files are

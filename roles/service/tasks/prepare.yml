@@ -15,7 +15,6 @@
     services: "{{ __service_here | selectattr('name', 'in', __service_deployed) }}"
     images: "{{ __service_pre_deploy_images }}"
     platform: "{{ __service_platform }}"
-  register: __service_pulled
 
 - name: Write the unit of the pre-deploy container
   ansible.builtin.import_tasks: files.yml

@@ -11,10 +11,11 @@
 - name: Start missing replicas
   freehold.platform.service_replicas:
     state: running
-    services: "{{ __service_here }}"
+    services: "{{ __service_here | rejectattr('name', 'in', __service_unprepared) }}"
+    tolerant: "{{ __service_is_tolerant | default(false) }}"
     images: "{{ __service_images }}"
     unrecorded: "{{ __service_recorded.unrecorded | difference(__service_waves | flatten) | sort }}"
-    declared: "{{ __service_undeclared | items2dict('name', 'image') }}"
+    declared: "{{ __service_undeclared | rejectattr('name', 'in', __service_broken) | items2dict('name', 'image') }}"
     deploying: "{{ service_deploying }}"
     platform: "{{ __service_platform }}"
   # Every host may run `pre_deploy` here, and the migrations of many frameworks take no lock.
@@ -22,9 +23,15 @@
   register: __service_replicas
   notify: Schedule the replacement of outdated replicas
 
+- name: Go on without the services that have failed
+  ansible.builtin.include_tasks: broken.yml
+  vars: {__service_result: "{{ __service_replicas }}"}
+  when: __service_replicas.broken | default({}) | length > 0
+
 # With --check, a new host has no unit to start yet.
-- name: Start and enable the agents, which keep the recorded number of replicas and run singletons
+- name: Start and enable the agents, which follow the record and run singletons
   freehold.platform.units:
-    names: "{{ ['freehold-replicas'] + (['freehold-singletons'] if __service_singletons else []) }}"
+    names: >-
+      {{ ['freehold-replicas', 'freehold-releases'] + (['freehold-singletons'] if __service_singletons else []) }}
   register: __service_kept
   when: not (ansible_check_mode and __service_written is changed)

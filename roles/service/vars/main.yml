@@ -213,8 +213,40 @@ __service_singletons_files:
     mode: "0600"
     secret: true
 
+# The program that leads releases, and follows them. It reads its configuration again by itself.
+__service_releases_config: /etc/freehold/releases.json
+__service_releases_settings:
+  host: "{{ inventory_hostname }}"
+  registry: "{{ __service_registry }}"
+  socket: "{{ __service_platform.socket }}"
+  ready_seconds: "{{ service_ready_seconds | int }}"
+  announce_seconds: "{{ service_announce_seconds | int }}"
+  trial_seconds: "{{ service_trial_seconds | int }}"
+  lock_seconds: "{{ __service_lock_seconds }}"
+  record: "{{ __service_record }}"
+  volumes: "{{ __service_platform.volumes }}"
+  services: "{{ __service_here | freehold.platform.released_services(groups, topology_service_network_prefix) }}"
+__service_releases_files:
+  - {agent: releases.program, dest: "{{ __service_agent_dir }}/releases.py", mode: "0755"}
+  - {src: releases.service.j2, dest: /etc/systemd/system/freehold-releases.service}
+  - content: >
+      {{ __service_releases_settings | combine(__service_all | freehold.platform.release_leaders(groups))
+         | to_nice_json(sort_keys=false) }}
+    dest: "{{ __service_releases_config }}"
+    mode: "0600"
+    secret: true
+
+# What has failed on any host in this run (broken.yml). Such a service is not replaced on further hosts.
+__service_broken: >-
+  {{ groups['broken_services'] | default([]) | sort | map('extract', hostvars, '__service_failed') | combine }}
+__service_unprepared: >-
+  {{ __service_all | freehold.platform.held_back(
+       groups['broken_services'] | default([]) | map('extract', hostvars, '__service_refused') | flatten,
+       __service_recorded.unrecorded | default([])) }}
+
 # Settings that all services on this host share.
 __service_platform:
+  host: "{{ inventory_hostname }}"
   registry: "{{ __service_registry }}"
   record: "{{ __service_record }}"
   by: "{{ __service_by }}"

@@ -64,6 +64,7 @@ class Host:
             "services": [{**one, "image": "registry.example.com/app:1"} for one in services],
             "__service_recorded": {"images": {one["name"]: f"{one.get('image', 'programs')}:1" for one in services}},
             "__service_agent_files": [],
+            "__service_releases_files": [],
             "ansible_python_interpreter": str(python),
             "ansible_connection": "local",
             "ansible_pipelining": True,

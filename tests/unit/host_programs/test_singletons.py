@@ -55,7 +55,7 @@ class Machine:
     def serving(self, _: object) -> bool:
         return not self.is_drained
 
-    def renewed(self, _: str) -> str:
+    def renewed(self, *_: object) -> str:
         return "lease"
 
     def all(self) -> dict[str, Lock]:

@@ -115,11 +115,25 @@ class Etcd:
         pairs = self.call("/v3/kv/range", key_range(folder)).get("kvs", [])
         return {base64.b64decode(pair["key"]).decode(): _value(pair) for pair in pairs}
 
-    def put(self, values: Mapping[str, str], revisions: Mapping[str, str] | None = None) -> bool:
+    def put(self, values: Mapping[str, str], revisions: Mapping[str, str] | None = None, lease: str = "0") -> bool:
         """Write all values at once, if these keys still have these revisions. Return whether they had."""
         same = [{"key": encode(key), "target": "MOD", "mod_revision": one} for key, one in (revisions or {}).items()]
-        puts = [{"request_put": {"key": encode(key), "value": encode(value)}} for key, value in values.items()]
+        pairs = ({"key": encode(key), "value": encode(value), "lease": lease} for key, value in values.items())
+        puts = [{"request_put": pair} for pair in pairs]
         return bool(self.call("/v3/kv/txn", {"compare": same, "success": puts}).get("succeeded"))
+
+    def is_renewed(self, lease: str) -> bool:
+        """Renew a lease, and return whether it still existed."""
+        return int(self.call("/v3/lease/keepalive", {"ID": lease}).get("result", {}).get("TTL", 0)) > 0
+
+    def renewed(self, lease: str, seconds: int) -> str:
+        """Renew a lease and return it. If it has ended, or is empty, return a new one."""
+        return lease if lease and self.is_renewed(lease) else str(self.call("/v3/lease/grant", {"TTL": seconds})["ID"])
+
+    def revoke(self, lease: str) -> None:
+        """End a lease, and so delete its keys."""
+        if lease and self.is_renewed(lease):
+            self.call("/v3/lease/revoke", {"ID": lease})
 
     @contextmanager
     def watched(self, folder: str, seconds: float) -> Iterator[Iterator[bytes]]:

@@ -20,7 +20,7 @@ import os
 import sys
 import threading
 import time
-from collections.abc import Container, Iterator
+from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
@@ -32,7 +32,6 @@ from ..processes import FailedError
 from ..services import listening
 from ..services.host import (
     LOCK_SECONDS,
-    LOCKS,
     REMEMBERED,
     HostProxy,
     Service,
@@ -43,6 +42,7 @@ from ..services.host import (
     settle,
 )
 from ..services.record import SCALINGS, Record
+from ..services.shares import wanted
 from .hanging import Watch
 
 # A watch without any message for this long is started again, in case its etcd member died without closing the
@@ -50,13 +50,6 @@ from .hanging import Watch
 WATCH_SECONDS = 15
 RETRY_SECONDS = 2
 LOGGER = logging.getLogger("replicas")
-
-
-def share(replicas: int, hosts: list[str], host: str, away: Container[str] = ()) -> int:
-    """Return how many replicas of a service a host has, by the same rule as ansible/plugins/filter/scaling.py."""
-    here = [one for one in hosts if one == host or one not in away]
-    each, more = divmod(replicas, len(here))
-    return each + (here.index(host) < more)
 
 
 class Agent:
@@ -83,7 +76,7 @@ class Agent:
             name=name,
             kind=entry["kind"],
             network=entry["network"],
-            replicas=self._share(entry),
+            replicas=wanted(entry, self.host, self.spread),
             port=entry["port"],
             health=entry["health"],
             drain_seconds=entry["drain_seconds"],
@@ -94,13 +87,6 @@ class Agent:
             is_called=entry.get("is_called", False),
             is_standard=entry.get("is_standard", False),
         )
-
-    def _share(self, entry: dict[str, Any]) -> int:
-        if entry.get("is_singleton"):
-            return int((LOCKS / entry["name"]).exists())
-        total = min(max(self.spread["replicas"].get(entry["name"], entry["min"]), entry["min"]), entry["max"])
-        most = share(entry["max"], entry["hosts"], self.host)
-        return min(share(total, entry["hosts"], self.host, self.spread["away"]), most)
 
     def read(self) -> None:
         """Read the record, and save it for a start at which etcd does not answer."""
@@ -118,7 +104,7 @@ class Agent:
             service = self.service(name)
             try:
                 if not service.is_singleton and difference(self.units, service):
-                    with alone(self.config.get("lock_seconds", LOCK_SECONDS)):
+                    with alone(name, self.config.get("lock_seconds", LOCK_SECONDS)):
                         self._settle(service)
             except FailedError as error:
                 self.failures[name] += 1

@@ -19,6 +19,7 @@ from typing import Any
 from ..haproxy import Haproxy
 from ..processes import FailedError, run, succeeds
 from ..waiting import retried, wait_while
+from .exits import last_words
 
 QUADLETS = "/etc/containers/systemd/freehold"
 HOME = "/etc/freehold/services"
@@ -26,8 +27,8 @@ UNITS = "/etc/systemd/system"
 PROGRAMS = "/usr/local/lib/freehold/replicas"
 VOLUMES, VOLUME_SETTINGS = "/var/lib/freehold-volumes", "/etc/freehold/volumes"
 NETWORKS = "/etc/containers/networks"
-# A process that starts or stops replicas holds this lock: a playbook, or the program replicas.py.
-LOCK = "/run/freehold-replicas.lock"
+# A process that starts or stops replicas of a service holds its lock: a playbook, replicas.py or releases.py.
+LOCK = "/run/freehold-replicas.{}.lock"
 LOCK_SECONDS = 120
 # The record of replicas, as this host last read it.
 REMEMBERED = "/var/lib/freehold/replicas.json"
@@ -39,6 +40,7 @@ HEALTH_TIMEOUT_SECONDS = 5
 CALL_SECONDS = 2
 # A worker without a health check is ready when it has run for this long.
 STEADY_SECONDS = 5
+MOST_EXITS = 3
 # Bits of `srv_admin_state` in HAProxy's answer to `show servers state` (its management guide, section 9.3).
 FORCED_MAINT, FORCED_DRAIN = 0x01, 0x08
 PASSED = ("L4OK", "L7OK")
@@ -66,22 +68,22 @@ def replica_cgroups(name: str) -> dict[int, str]:
 
 
 @contextmanager
-def alone(seconds: float = LOCK_SECONDS) -> Iterator[None]:
-    """Hold the lock for starting and stopping replicas; raise FailedError if another process keeps it for too long."""
-    with open(LOCK, "w", encoding="ascii") as file:
+def alone(name: str, seconds: float = LOCK_SECONDS) -> Iterator[None]:
+    """Hold the lock for changing a service's replicas; raise FailedError if another process keeps it for too long."""
+    with open(LOCK.format(name), "w", encoding="ascii") as file:
         try:
             retried(lambda: fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB), seconds, despite=BlockingIOError)
         except BlockingIOError:
             raise FailedError(
-                f"another process has been changing replicas for more than {seconds:.0f} s: {LOCK} is locked"
+                f"another process has been changing its replicas for more than {seconds:.0f} s: {file.name} is locked"
             ) from None
         yield
 
 
-def is_changing() -> bool:
+def is_changing(name: str) -> bool:
     """Return whether a process has that lock."""
     try:
-        with open(LOCK, encoding="ascii") as file:
+        with open(LOCK.format(name), encoding="ascii") as file:
             fcntl.flock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
     except OSError as error:
         return isinstance(error, BlockingIOError)
@@ -206,6 +208,10 @@ class Units:
             return 0
         return time.monotonic() - int(shown["ActiveEnterTimestampMonotonic"]) / 1e6
 
+    def exits(self, unit: str) -> int:
+        """Return how often systemd has started a unit again."""
+        return int(run("systemctl", "show", "--property=NRestarts", "--value", unit, check=False) or 0)
+
     def alive(self) -> list[str]:
         """Return the units of replicas that run or that systemd will start again."""
         return [unit["Id"] for unit in self._replicas() if unit["ActiveState"] not in {"inactive", "failed"}]
@@ -267,10 +273,10 @@ class Units:
     def start(self, *units: str) -> None:
         """Start units in parallel, and return when all run or one has failed."""
         self.reset(*units)
-        try:
-            run("systemctl", "start", *units)
-        except FailedError as error:
-            raise FailedError(f"{error}\n{self.journal(*units)}") from None
+        began = time.monotonic()
+        if not succeeds("systemctl", "start", *units):
+            said = (last_words(unit, time.monotonic() - began) for unit in units)
+            raise FailedError("\n".join([f"{', '.join(units)} failed.", *dict.fromkeys(said)]))
 
     def stop(self, *units: str) -> None:
         """Stop units. Each container gets its time to finish."""
@@ -451,9 +457,21 @@ def _problem(units: Units, proxy: HostProxy, service: Service, replica: int) -> 
     return f"the host proxy sees replica {replica} as {server['status']} ({server['check_status']})"
 
 
-def wait_ready(units: Units, proxy: HostProxy, service: Service, replica: int, seconds: float) -> None:
-    """Wait until a replica is ready and, for a web service, healthy in the host proxy; else raise FailedError."""
-    seconds = service.start_seconds or seconds
-    if problem := wait_while(lambda: _problem(units, proxy, service, replica), seconds):
-        unit, image = service.unit(replica), f"Its image is {service.image}\n" if service.image else ""
-        raise FailedError(f"{unit} is not ready after {seconds} s: {problem}\n{image}{units.journal(unit)}")
+def wait_ready(
+    units: Units, proxy: HostProxy, service: Service, replica: int, seconds: float, *, is_patient: bool = True
+) -> None:
+    """Wait until a replica is ready and, for a web service, healthy in the host proxy; else raise FailedError.
+
+    Without patience, a replica that keeps exiting fails at once.
+    """
+    seconds, unit, began = service.start_seconds or seconds, service.unit(replica), time.monotonic()
+    image, before = f"Its image is {service.image}\n" if service.image else "", 0 if is_patient else units.exits(unit)
+
+    def problem() -> str:
+        found = _problem(units, proxy, service, replica)
+        if found and not is_patient and units.exits(unit) >= before + MOST_EXITS:
+            raise FailedError(f"{unit} exits at each start. {image}{last_words(unit, time.monotonic() - began)}")
+        return found
+
+    if left := wait_while(problem, seconds):
+        raise FailedError(f"{unit} is not ready after {seconds} s: {left}\n{image}{units.journal(unit)}")

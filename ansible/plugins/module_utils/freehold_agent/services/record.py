@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Mapping
 from datetime import UTC, datetime
 from typing import Any
 
 from ..etcd import Etcd
+from ..processes import FailedError
 
 PREFIX = "/freehold/services/"
+SINGLETONS = "/freehold/singletons/"
 SCALINGS = "/freehold/scaling/"
 SCALING = f"{SCALINGS}replicas/"
 HOSTS = f"{SCALINGS}hosts/"
@@ -57,13 +60,17 @@ class Record(Etcd):
         """Record that this `image` of the inventory is applied."""
         self.put({f"{PREFIX}{service}/{DECLARED}": image})
 
-    def write(self, service: str, image: str, by: str) -> bool:
-        """Record an image, and add the change to the service's history; return whether the image changed."""
-        before = self.image(service)
-        if before == image:
-            return False
-        self.put(_change(service, image, before, by))
-        return True
+    def write_together(
+        self, images: Mapping[str, str], declared: Mapping[str, str], by: str, revisions: Mapping[str, str]
+    ) -> bool:
+        """Record all these images or none, if some keys still have these revisions. Return whether one has changed."""
+        changes: dict[str, str] = {}
+        now = datetime.now(UTC)  # the same for all, so that they can be taken back together
+        for service, image in images.items():
+            changes |= _change(service, image, before, by, now) if (before := self.image(service)) != image else {}
+        if not self.put(changes | {f"{PREFIX}{name}/{DECLARED}": one for name, one in declared.items()}, revisions):
+            raise FailedError("The images were not recorded, because the release has lost its lock in etcd.")
+        return bool(changes)
 
     def write_first(self, service: str, image: str, by: str) -> None:
         """Record the image of a service without a record. If another host has recorded one, keep that."""
@@ -111,7 +118,7 @@ class Record(Etcd):
         return True
 
 
-def _change(service: str, image: str, before: str, by: str) -> dict[str, str]:
-    now = datetime.now(UTC).isoformat(timespec="milliseconds")
+def _change(service: str, image: str, before: str, by: str, at: datetime | None = None) -> dict[str, str]:
+    now = (at or datetime.now(UTC)).isoformat(timespec="milliseconds")
     entry = json.dumps({"image": image, "before": before, "at": now, "by": by})
     return {f"{PREFIX}{service}/image": image, f"{PREFIX}{service}/history/{now}": entry}

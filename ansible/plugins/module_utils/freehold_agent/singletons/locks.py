@@ -7,8 +7,9 @@ import json
 from dataclasses import dataclass
 
 from ..etcd import Etcd, encode, key_range
+from ..services.record import SINGLETONS
 
-PREFIX = "/freehold/singletons/"
+PREFIX = SINGLETONS
 LEASE_SECONDS = 15
 
 
@@ -24,12 +25,6 @@ class Lock:
 
 class Locks(Etcd):
     """The lock of each singleton, by its name."""
-
-    def renewed(self, lease: str) -> str:
-        """Renew a lease and return it. If it has ended, return a new one."""
-        if lease and int(self.call("/v3/lease/keepalive", {"ID": lease}).get("result", {}).get("TTL", 0)) > 0:
-            return lease
-        return str(self.call("/v3/lease/grant", {"TTL": LEASE_SECONDS})["ID"])
 
     def all(self) -> dict[str, Lock]:
         """Return the locks that hosts have."""

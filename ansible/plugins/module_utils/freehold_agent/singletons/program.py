@@ -26,7 +26,7 @@ from ..etcd import UnreachableError
 from ..processes import FailedError, notify_systemd, run
 from ..services.host import LOCKS, SINGLETONS, HostProxy, Service, Units, stop_after_last_request
 from ..waiting import wait_while
-from .locks import Lock, Locks
+from .locks import LEASE_SECONDS, Lock, Locks
 from .progress import STUCK_SECONDS, Progress
 
 PAUSE_SECONDS = 1
@@ -120,7 +120,7 @@ class Keeper:
                 if not held_workers():
                     notify_systemd("WATCHDOG=1")
                 if self._singletons or any(LOCKS.glob("*")):
-                    self._lease = self._locks.renewed(self._lease)
+                    self._lease = self._locks.renewed(self._lease, LEASE_SECONDS)
                     locks = self._locks.all()
                     fence([name for name in held_workers() if name not in locks or locks[name].lease != self._lease])
                     if time.monotonic() < asked + LATE_SECONDS:
@@ -242,10 +242,11 @@ class Keeper:
             self._proxy.withdraw(service)
 
 
-def leave(file: Path) -> None:
-    """Print the singletons that this host gives away, and wait until they have stopped here."""
+def leave(file: Path, broken: list[str]) -> None:
+    """Print the singletons that this host gives away, and wait until they have stopped here, except broken ones."""
     config = json.loads(file.read_bytes())
     moving = [one.service for one in singletons(config).values() if one.hosts[1:] and one.service.cgroups()]
+    moving = [one for one in moving if one.name not in broken]
     if run("systemctl", "is-active", SINGLETONS, check=False) == "active":
         run("systemctl", "kill", "--kill-whom=main", "--signal=USR1", SINGLETONS)
     print(*(service.name for service in moving))
@@ -263,7 +264,7 @@ def main() -> None:
     if command == "fence":
         fence(held_workers())
     elif command == "leave":
-        leave(file)
+        leave(file, sys.argv[3:])
     else:
         keeper = Keeper(file)
         signal.signal(signal.SIGUSR1, lambda *_: keeper.leave())

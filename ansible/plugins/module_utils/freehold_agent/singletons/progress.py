@@ -24,6 +24,6 @@ class Progress:
         containers = frozenset(one for folder in folders for one in glob.glob(f"{folder}/libpod-payload-*"))
         if not containers & self.containers:
             self.containers, self.seen_at = containers, now
-        if now >= self.seen_at + STEADY_SECONDS or is_changing():
+        if now >= self.seen_at + STEADY_SECONDS or is_changing(service.name):
             self.steady_at = now
         return now >= self.steady_at + STUCK_SECONDS

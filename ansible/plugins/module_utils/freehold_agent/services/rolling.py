@@ -5,16 +5,16 @@ from __future__ import annotations
 import time
 from dataclasses import dataclass
 
-from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.processes import FailedError
-from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.host import (
+from ..processes import FailedError
+from ..waiting import wait_for
+from .host import (
     HostProxy,
     Service,
     Units,
     stop_after_last_request,
     wait_ready,
 )
-from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.listening import is_listening
-from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import wait_for
+from .listening import is_listening
 
 
 @dataclass(frozen=True)
@@ -67,7 +67,7 @@ class Roll:
 
     def _start(self, replica: int) -> None:
         self.units.start(self.service.unit(replica))
-        wait_ready(self.units, self.proxy, self.service, replica, self.ready_seconds)
+        wait_ready(self.units, self.proxy, self.service, replica, self.ready_seconds, is_patient=False)
 
     def _stop(self, replicas: list[int]) -> None:
         if replicas:

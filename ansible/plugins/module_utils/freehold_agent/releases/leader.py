@@ -1,0 +1,207 @@
+"""Lead one release: give the hosts their orders, and record the images when they have kept running.
+
+Only that record outlives the leader. If it fails or dies, its orders end, and the hosts return to the recorded images.
+"""
+
+from __future__ import annotations
+
+import os
+import syslog
+import time
+from collections.abc import Callable, Iterable, Mapping
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+from ..etcd import UnreachableError
+from ..processes import FailedError
+from ..waiting import retried
+from .board import (
+    APPLIED,
+    AWAIT,
+    DUE,
+    LEASE_SECONDS,
+    ORDERS,
+    PREFIX,
+    PREPARE,
+    PRESENT,
+    PULL,
+    SWITCH,
+    WATCH,
+    Board,
+    Order,
+    View,
+)
+
+PAUSE_SECONDS = 0.1
+# After a converge, or a reboot, the followers may still be starting.
+ARRIVAL_SECONDS = 3
+
+
+@dataclass(frozen=True)
+class Wish:
+    """What to release.
+
+    The `stages` follow each other, and each has an image by service. For an empty one, the service keeps its image.
+    `started` has the images of new services that a playbook has started. `prepared` means that the migrations have run.
+    `declared` has the inventory's `image` by service. With `hosts`, all other hosts stay as they are.
+    `applied` has checksums for APPLIED.
+    """
+
+    by: str
+    stages: list[dict[str, str]] = field(default_factory=list)
+    started: dict[str, str] = field(default_factory=dict)
+    prepared: bool = False
+    restarts: bool = False
+    declared: dict[str, str] = field(default_factory=dict)
+    hosts: list[str] = field(default_factory=list)
+    applied: dict[str, str] = field(default_factory=dict)
+
+
+class Leader:
+    """One release. `config` has the `hosts` of each service, the preferred one first. `say` gets its progress."""
+
+    def __init__(self, wish: Wish, config: Mapping[str, Any], say: Callable[[str, str], None]) -> None:
+        self._wish, self._config, self._say = wish, config, say
+        self._board, self._lease, self._renewed = Board(config["record"]), "", 0.0
+        self._images = wish.started | {name: image for stage in wish.stages for name, image in stage.items()}
+        self._hosts: dict[str, list[str]] = {}
+        self._has_changed = False
+
+    def run(self) -> bool:
+        """Release, and return whether anything has changed. Raise FailedError after the hosts have gone back."""
+        if unknown := sorted(self._images.keys() - self._config["hosts"].keys()):
+            raise FailedError(f"The hosts do not have {', '.join(unknown)} yet. Run `freehold converge` first.")
+        try:
+            self._begin()
+            self._release()
+        except (FailedError, UnreachableError) as error:
+            raise FailedError(f"{error}\n{self._go_back()}".strip()) from None
+        self._end()
+        return self._has_changed
+
+    def _view(self) -> View:
+        """Return the board, and keep the orders alive."""
+
+        def look() -> View:
+            if self._lease and time.monotonic() >= self._renewed + LEASE_SECONDS / 5:
+                if not self._board.is_renewed(self._lease):
+                    raise FailedError("etcd has not heard from the host that leads this release for too long.")
+                self._renewed = time.monotonic()
+            return self._board.view()
+
+        return retried(look, LEASE_SECONDS, despite=UnreachableError)
+
+    def _begin(self) -> None:
+        self._lease, self._renewed = self._board.renewed("", LEASE_SECONDS), time.monotonic()
+        locks, has_said = {ORDERS + name: Order(self._lease) for name in self._images}, False
+        while not self._board.write_all(locks, self._lease, if_new=True):
+            if (busy := sorted(name for name in self._images if self._view().order(name))) and not has_said:
+                self._say("wait", f"another release of {', '.join(busy)} is under way")
+                has_said = True
+            time.sleep(5 * PAUSE_SECONDS)
+        self._images = {name: image or self._board.image(name) for name, image in self._images.items()}
+        if missing := [name for name, image in self._images.items() if not image]:
+            raise FailedError(f"{', '.join(missing)} has never run.")
+        limit, known = self._wish.hosts, self._config["hosts"]
+        hosts = {name: [host for host in known[name] if not limit or host in limit] for name in self._images}
+        everybody, end = {host for listed in hosts.values() for host in listed}, time.monotonic() + ARRIVAL_SECONDS
+        while (absent := {one for one in everybody if not self._view().has(PRESENT + one)}) and time.monotonic() < end:
+            time.sleep(PAUSE_SECONDS)
+        if absent:
+            self._say("note", f"{', '.join(sorted(absent))} does not answer, and will follow when it is back")
+        for name, listed in hosts.items():
+            self._board.mark_due(name, listed)
+            self._hosts[name] = [host for host in listed if host not in absent]
+
+    def _release(self) -> None:
+        wish, everything = self._wish, list(self._images)
+        self._say("step", "pull")
+        self._require(PULL, everything)
+        for stage in wish.stages:
+            for name in (one for one in stage if one in self._config["prepared"] and not wish.prepared):
+                self._say("step", f"run {name} once")
+                self._require(PREPARE, [name])
+                self._say("prepared", name)
+            self._say("step", f"start {', '.join(stage)}")
+            self._require(SWITCH, stage)
+        # A program may exit until another one is ready.
+        if failures := self._order(AWAIT, everything, is_patient=True):
+            if len(failures) == len(everything):
+                raise FailedError(next(iter(failures.values())))
+            self._require(AWAIT, failures)
+        self._say("answering", f"{self._config['trial_seconds']}")
+        self._require(WATCH, everything)
+        locks = {PREFIX + ORDERS + name: self._view().entries.get(ORDERS + name, ("", "-1"))[1] for name in everything}
+        self._has_changed |= self._board.write_together(self._images, wish.declared, wish.by, locks)
+        with suppress(UnreachableError):  # the next deploy then applies everything
+            self._board.write_all({APPLIED + project: checksum for project, checksum in wish.applied.items()})
+
+    def _require(self, step: str, names: Iterable[str]) -> None:
+        if failures := self._order(step, names):
+            raise FailedError(next(iter(failures.values())))
+
+    def _order(self, step: str, names: Iterable[str], *, is_patient: bool = False) -> dict[str, str]:
+        """Let the hosts take a step, and return the failures by service. Without patience, return at the first."""
+        order = Order(os.urandom(8).hex(), step, restarts=self._wish.restarts)
+        orders = {
+            name: replace(order, image=self._images[name], hosts=self._hosts[name][: 1 if step == PREPARE else None])
+            for name in names
+        }
+        values = {ORDERS + name: one for name, one in orders.items()}
+        retried(lambda: self._board.write_all(values, self._lease), LEASE_SECONDS, despite=UnreachableError)
+        failures: dict[str, str] = {}
+        while orders and (is_patient or not failures):
+            time.sleep(PAUSE_SECONDS)
+            view = self._view()
+            for name, one in list(orders.items()):
+                if (failure := self._outcome(name, one, view)) is not None:
+                    del orders[name]
+                    failures |= {name: failure} if failure else {}
+        return failures
+
+    def _outcome(self, name: str, order: Order, view: View) -> str | None:
+        """Return why an order has failed; an empty text if it is done, and None while hosts work on it."""
+        reports = view.reports(name, order)
+        self._has_changed |= any(report.did for report in reports.values())
+        if failed := [f"{name} on {host}: {report.failure}" for host, report in reports.items() if report.failure]:
+            return failed[0]
+        waiting = [host for host in order.hosts if host not in reports and host in self._hosts[name]]
+        for host in (one for one in waiting if not view.has(PRESENT + one)):
+            if order.step == PREPARE:
+                return f"{host} has stopped answering while it ran {name}."
+            self._hosts[name].remove(host)
+            self._say("note", f"{host} has stopped answering, and will follow with {name} when it is back")
+        if not self._hosts[name]:
+            return f"No host of {name} answers. Check `freehold status`."
+        return None if waiting else ""
+
+    def _end(self) -> None:
+        with suppress(UnreachableError):  # the lease then ends by itself
+            self._board.revoke(self._lease)
+        syslog.openlog("freehold-deploy")
+        for stage in () if self._wish.restarts else self._wish.stages:
+            for image in dict.fromkeys(map(self._images.get, stage)):
+                names = ",".join(name for name in stage if self._images[name] == image)
+                syslog.syslog(syslog.LOG_INFO, f"freehold-deploy {names} {image}")
+
+    def _go_back(self) -> str:
+        """End the orders, wait for the hosts, and return what they have done."""
+        lease, self._lease = self._lease, ""
+        end = time.monotonic() + int(self._config["lock_seconds"])
+        try:
+            self._board.revoke(lease)
+            if not (recorded := [name for name in self._hosts if self._board.image(name)]):
+                return ""
+            self._say("step", "go back")
+            while True:
+                view = self._view()
+                pairs = ((name, host) for name in recorded for host in self._hosts[name] if not view.order(name))
+                late = {host for name, host in pairs if view.has(f"{DUE}{name}/{host}") and view.has(PRESENT + host)}
+                if not late:
+                    return "All hosts have the previous image again."
+                if time.monotonic() > end:
+                    return f"{', '.join(sorted(late))} has not gone back to the previous image yet, and keeps trying."
+                time.sleep(PAUSE_SECONDS)
+        except UnreachableError:
+            return "The hosts go back to the previous image when etcd answers."

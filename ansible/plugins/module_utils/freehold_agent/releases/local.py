@@ -1,0 +1,118 @@
+"""What each step of a release does for one service on this host."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Mapping
+from contextlib import AbstractContextManager, suppress
+from typing import Any
+
+from ..processes import FailedError
+from ..services.exits import last_words
+from ..services.host import HostProxy, Service, alone, remembered_spread
+from ..services.shares import wanted
+from ..services.steps import Machine, Steps
+from . import image_files
+
+PAUSE_SECONDS = 1
+
+
+class Local:
+    """A service of the configuration, which `config` returns as it is now. Each step raises FailedError."""
+
+    def __init__(self, name: str, config: Callable[[], Mapping[str, Any]]) -> None:
+        self._name, self._config = name, config
+        # When the replicas got an image that is not recorded yet, and when their files had changed before that.
+        self._switched_at = self._files_at = 0.0
+        self._exits: dict[str, int] = {}
+        self.did: list[str] = []
+
+    @property
+    def is_known(self) -> bool:
+        """Whether a playbook has configured the service here."""
+        return self._name in self._config()["services"]
+
+    @property
+    def service(self) -> Service:
+        """The service without its image."""
+        return self._steps("").service
+
+    @property
+    def needs_turn(self) -> bool:
+        """Whether other hosts must do its work while its replicas are replaced here."""
+        return self.is_known and self.service.replicas > 0
+
+    def _steps(self, image: str) -> Steps:
+        config = self._config()
+        if not (entry := config["services"].get(self._name)):
+            raise FailedError(f"This host does not have {self._name} yet. Run `freehold converge` first.")
+        known = entry["service"] | {"image": f"{config['registry']}/{image}"}
+        if entry["scaling"]:
+            known["replicas"] = wanted(entry["scaling"], config["host"], remembered_spread())
+        seconds = int(config["ready_seconds"]), int(config["announce_seconds"])
+        machine = Machine(HostProxy(config["socket"]), *seconds, config["volumes"], did=self.did)
+        return Steps(machine, Service(**known), entry["has_schedules"], is_scaled=bool(entry["scaling"]))
+
+    def _alone(self) -> AbstractContextManager[None]:
+        return alone(self._name, int(self._config()["lock_seconds"]))
+
+    def pull(self, image: str) -> None:
+        """Get the image while the previous one runs."""
+        self._switched_at = 0
+        (steps := self._steps(image)).require_converged()
+        steps.pull()
+
+    def prepare(self, image: str) -> None:
+        """Run the migrations, or the job."""
+        image_files.for_one_off(self._name, image)
+        self._steps(image).prepare()
+
+    def switch(self, image: str, *, restarts: bool) -> None:
+        """Replace the replicas that have another image or older settings, or all of them."""
+        steps = self._steps(image)
+        with self._alone():
+            files_at = steps.service.changed_at()
+            if image_files.for_all(self._name, image):
+                self._switched_at, self._files_at = time.time(), files_at
+            steps.roll((lambda _: True) if restarts else None)
+
+    def await_ready(self, image: str) -> None:
+        """Wait for the replicas, also for those that a playbook has started."""
+        (steps := self._steps(image)).wait(steps.numbers(), is_patient=False)
+        self._exits = {unit: steps.host.units.exits(unit) for unit in map(steps.service.unit, steps.numbers())}
+
+    def watch(self, image: str, is_wanted: Callable[[], bool]) -> None:
+        """Return when each replica has run long enough. Fail if one ends before that."""
+        steps, seconds = self._steps(image), int(self._config()["trial_seconds"])
+        units, young = steps.host.units, dict(self._exits)
+        while young and is_wanted():
+            for unit, before in list(young.items()):
+                running = units.running_seconds(unit)
+                if units.exits(unit) > before:
+                    raise FailedError(f"{unit} has exited soon after its start.\n{last_words(unit, 10 * seconds)}")
+                # The load can fall, and a singleton can move.
+                if running >= seconds or unit not in units.alive():
+                    del young[unit]
+            time.sleep(PAUSE_SECONDS * bool(young))
+
+    def follow(self, image: str) -> None:
+        """Bring the service to the recorded image. Raise FailedError only if this host does not have it afterwards."""
+        steps, since = self._steps(image), self._switched_at
+        steps.pull()
+        with self._alone():
+            if image_files.for_all(self._name, image):
+                # Replicas from before a failed release still have this image, and stay.
+                if since:
+                    image_files.backdate(self._name, self._files_at)
+                try:
+                    steps.roll((lambda started: started >= since) if since else None)
+                except FailedError as error:
+                    self.did.append(f"{image} does not run either: {error}")
+            with suppress(FailedError):
+                steps.stand_by()
+                steps.take_requests()
+        self._switched_at = 0
+
+    def has_image(self, image: str) -> bool:
+        """Return whether the files of the service name this image."""
+        return image_files.configured(self._name) == image

@@ -1,0 +1,37 @@
+---
+- name: Write the units, settings and secrets
+  ansible.builtin.import_tasks: files.yml
+
+- name: Start the agent for releases
+  freehold.platform.units:
+    names: [freehold-releases]
+  register: __service_kept
+  when: not ansible_check_mode
+
+- name: Restart agents that have changed
+  ansible.builtin.meta: flush_handlers
+
+# The program goes on if this run is interrupted.
+- name: Replace the replicas, see that they keep running, and record the image
+  ansible.builtin.command:
+    argv: ["{{ __service_agent_dir }}/releases.py", lead, "{{ __service_releases_config }}"]
+    stdin: "{{ __service_wish | to_json }}"
+  vars:
+    __service_wish:
+      by: "{{ __service_by }}"
+      stages: ["{{ dict(__service_deployed | product([__service_deployed_image])) }}"]
+      prepared: true
+      declared: >-
+        {{ __service_all | selectattr('name', 'in', __service_deployed)
+           | selectattr('image', 'eq', image | default(none)) | items2dict('name', 'image') }}
+      hosts: "{{ ansible_play_hosts_all if ansible_limit | default('all') != 'all' else [] }}"
+  register: __service_released
+  changed_when: __service_released.stdout is search('"done", "text". "changed"')
+  failed_when: __service_released.rc != 0 and '"failed"' not in __service_released.stdout
+  run_once: true  # noqa: run-once[task]
+
+- name: Report why the image was not deployed
+  ansible.builtin.fail:
+    msg: "{{ image }} was not deployed: {{ (__service_released.stdout_lines | last | from_json).text }}"
+  when: __service_released.rc | default(0) != 0
+  run_once: true  # noqa: run-once[task]

@@ -1,0 +1,17 @@
+---
+- name: Give the command the services that are broken
+  ansible.builtin.copy:
+    content: "{{ {'broken': __service_broken, 'unprepared': __service_unprepared} | to_json }}"
+    dest: "{{ service_report }}"
+    mode: "0600"
+  vars: {ansible_become: false, ansible_python_interpreter: "{{ ansible_playbook_python }}"}
+  delegate_to: localhost
+  changed_when: false
+  when: service_report | length > 0
+
+- name: Name the services that are broken
+  ansible.builtin.fail:
+    msg: >-
+      Everything else is done, but these services do not run: {{ __service_broken | sort | join(', ') }}.{{
+      '\n\n' ~ __service_broken.values() | join('\n\n') }}
+  when: service_report | length == 0
