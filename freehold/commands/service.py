@@ -126,7 +126,7 @@ def _deploy(
     check: bool,
     yes: bool,
 ) -> int:
-    """Deploy an image of a service, or a Compose file, one host after the other."""
+    """Deploy an image of a service, or a Compose file."""
     from freehold.compose import deploy
     from freehold.controller import playbooks
 
@@ -144,6 +144,42 @@ def _deploy(
     named = {"archive": archive} if archive else {}
     playbooks.play(inventory, "deploy", variables={"service": service, "image": image, "canary": canary, **named})
     return 0
+
+
+_SERVICES = application.Service(
+    default="", example="hello", help="Service, or a Compose project. In an application's folder, the default is that."
+)
+
+
+@COMMANDS.command("rollback", params=[_SERVICES, INVENTORY])
+def _rollback(inventory: str, service: str) -> None:
+    """Go back to the image before the last deploy. No migration runs."""
+    from freehold.operations.deploys import daily
+
+    daily.rollback(inventory, service or ",".join(application.services(inventory)))
+
+
+@COMMANDS.command("restart", params=[_SERVICES, INVENTORY])
+def _restart(inventory: str, service: str) -> None:
+    """Replace the replicas of a service without a failed request."""
+    from freehold.operations.deploys import daily
+
+    daily.restart(inventory, service or ",".join(application.services(inventory)))
+
+
+@COMMANDS.command(
+    "scale",
+    params=[
+        application.Service(example="orders-api", help="Service that has a scaling policy."),
+        Argument(["replicas"], envvar="REPLICAS", type=click.IntRange(0), example="4", help="On all hosts together."),
+        INVENTORY,
+    ],
+)
+def _scale(inventory: str, service: str, replicas: int) -> None:
+    """Set the number of replicas of a service. Its autoscaler continues from there."""
+    from freehold.operations.deploys import daily
+
+    daily.scale(inventory, service, replicas)
 
 
 @COMMANDS.command(

@@ -1,4 +1,4 @@
-"""`freehold deploy` for a Compose file: plan, ask, build and push, write the inventory, converge."""
+"""`freehold deploy` for a Compose file: plan, ask, build and push, and roll out."""
 
 from __future__ import annotations
 
@@ -10,19 +10,17 @@ from pathlib import Path
 import rich_click as click
 
 from freehold import paths
-from freehold.compose import choice, document, images, origin, record, report, validation
+from freehold.compose import choice, document, images, origin, record, report, rollout, validation
 from freehold.compose.inventory import Inventory
 from freehold.compose.plan import Plan, make
 from freehold.compose.service import Source
-from freehold.controller import engine, links, playbooks, prerequisites, registries
+from freehold.controller import engine, links, prerequisites, registries, resolved
 from freehold.controller.hints import hint
 from freehold.controller.progress import notes, phase
 from freehold.errors import UserError
 from freehold.locks import locked
 from freehold.operations.deploys import publishing
 from freehold.operations.platform import converge
-from freehold.operations.services import service_secrets
-from freehold.service_data import secret_versions
 
 
 def run(inventory: str, places: Sequence[Path], *, domain: str = "", check: bool, yes: bool) -> int:
@@ -45,30 +43,41 @@ def run(inventory: str, places: Sequence[Path], *, domain: str = "", check: bool
     file, known = record.file_of(inventory), Inventory.read(inventory)
     files = document.read(places, os.environ, known)
     plan = make(files, known, domain)
-    _show(inventory, plan)
+    _show(inventory, plan, is_validated=not check and rollout.Change(plan, known).is_only_images)
     if check:
         return 0
     if not yes:
         _ask(plan.questions)
-    state = playbooks.state_folder(inventory)
+    state = resolved.platform(inventory).state
     folder = state / "compose" / plan.project
-    with locked(folder.parent / ".lock"):
+    with locked(folder.with_name(f".{plan.project}.lock")):
         saved = _publish_images(inventory, plan, state)
         first, plan = plan, make(files, known, domain, {key: image.declared for key, image in saved.items()})
         if report.differs(first, plan):
             print("The images declare volumes or ports, which change the plan.")
-            _show(inventory, plan)
+            _show(inventory, plan, is_validated=rollout.Change(plan, known).is_only_images)
             if not yes:
                 _ask([one for one in plan.questions if one not in first.questions])
         for one in plan.applications:
             one.entry["image"] = saved[one.key].name
-        _record(inventory, plan, file, is_validated=record.read(file) == known.projects)
-        converge.converge(inventory, rerun=[one.name for one in plan.applications if one.is_job])
+        address = _address(plan, known)
+        broken = rollout.run(inventory, rollout.Change(plan, known), folder.with_name(".lock"), address)
         for old in folder.glob("*.tar"):  # 0.1.0 kept archives
             old.unlink()
     _link(inventory, places[0], plan.project)
     print(f"Deployed {plan.project}. Commit {paths.short(file)}. Next: {hint('status', inventory=inventory)}")
+    if address:
+        print(address)
+    broken.report()
     return 0
+
+
+def _address(plan: Plan, known: Inventory) -> str:
+    """Return where users open the application, if it has a route."""
+    routes = [route for one in plan.applications for route in one.entry.get("routes", [])]
+    if not (route := min(routes, key=lambda one: len(one.get("path", "/")), default=None)):
+        return ""
+    return f"https://{route.get('host') or known.site}{route.get('path', '/')}"
 
 
 def _link(inventory: str, place: Path, project: str) -> None:
@@ -79,9 +88,9 @@ def _link(inventory: str, place: Path, project: str) -> None:
             print(note)
 
 
-def _show(inventory: str, plan: Plan) -> None:
+def _show(inventory: str, plan: Plan, *, is_validated: bool) -> None:
     """Validate and print a plan, and raise UserError if something stops it."""
-    if plan.is_possible:
+    if plan.is_possible and not is_validated:
         with phase("validate"):
             plan.problems += validation.problems(inventory, plan)
     print(report.text(plan), end="\n\n", flush=True)
@@ -95,18 +104,6 @@ def _ask(questions: Sequence[str]) -> None:
             raise click.UsageError(f"{question} To agree, give --yes, or YES=1 with make.")
         if not click.confirm(question, err=True):
             raise UserError("Nothing is changed. See docs/how-to/compose.md for your choices.")
-
-
-def _record(inventory: str, plan: Plan, file: Path, *, is_validated: bool) -> None:
-    """Write the entries and the secrets. If another deploy came after the plan, validate the inventory again."""
-    secrets, known = {one.name: one.secrets for one in plan.applications}, record.read(file, record.NAMES)
-    gone = {name: {key: "" for key in known.get(name, []) if key not in now} for name, now in secrets.items()}
-    names = {name: sorted(now) for name, now in secrets.items()}
-    with record.changed(file, plan.project, [one.entry for one in plan.applications], names, plan.owner):
-        if not is_validated:
-            playbooks.play(inventory, "validate", variables=validation.variables(plan))
-        service_secrets.store(inventory, secrets)
-        service_secrets.store(inventory, gone, secret_versions.REMOVED)
 
 
 def _publish_images(inventory: str, plan: Plan, state: Path) -> dict[str, images.Image]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from freehold.controller import playbooks
@@ -22,6 +22,8 @@ class Deploy:
     services: list[str]
     image: str
     archive: str
+    # The services that these come after.
+    after: set[str] = field(default_factory=set)
 
     @property
     def variables(self) -> dict[str, str]:
@@ -30,11 +32,8 @@ class Deploy:
         return {"service": ",".join(self.services), "image": self.image, **archive}
 
 
-def due(inventory: str, rerun: Collection[str] = ()) -> list[Deploy]:
-    """Return the deploys that a valid inventory asks for, in the order of `after`, and else in that of its services.
-
-    The jobs in `rerun` are among them even if their image has not changed, unless they are new.
-    """
+def due(inventory: str) -> list[Deploy]:
+    """Return the deploys that a valid inventory asks for, in the order of `after`, and else in that of its services."""
     services = playbooks.services(inventory)
     waves = order.waves({name: one.get("after", []) for name, one in services.items()})
     ordered = [services[name] for wave in waves for name in wave]
@@ -54,7 +53,7 @@ def due(inventory: str, rerun: Collection[str] = ()) -> list[Deploy]:
                     "deploy", service=one["name"], image=one["image"], archive=one["archive"], inventory=inventory
                 )
                 notes.print(f"{one['name']} keeps {running}. If its `image` has changed, run once: {deploy}")
-        elif record["declared"][one["name"]] != one["image"] or one["name"] in rerun:
+        elif record["declared"][one["name"]] != one["image"]:
             changed.add(one["name"])
     deploys = _grouped(ordered, changed)
     for image, archive in dict.fromkeys((one.image, one.archive) for one in deploys):
@@ -75,13 +74,28 @@ def _grouped(ordered: Sequence[Mapping[str, Any]], changed: Collection[str]) -> 
             if position == len(deploys):
                 deploys.append(Deploy([], *source))
             deploys[position].services.append(one["name"])
+            deploys[position].after.update(one.get("after", []))
         positions[one["name"]] = position
     return deploys
 
 
+def stages(entries: Sequence[Mapping[str, Any]], chosen: Collection[str]) -> list[list[str]]:
+    """Return some services of entries in the groups and the order of their deploys."""
+    known = {one["name"]: {"archive": "", **one} for one in entries}
+    for one in known.values():
+        one["after"] = [name for name in one.get("after", []) if name in known]
+    waves = order.waves({name: one["after"] for name, one in known.items()})
+    return [one.services for one in _grouped([known[name] for wave in waves for name in wave], chosen)]
+
+
+def waiting(inventory: str) -> list[str]:
+    """Return the services for which a deploy is due."""
+    return [name for deploy in due(inventory) for name in deploy.services]
+
+
 def refuse_waiting(inventory: str) -> None:
     """Raise UserError if a deploy is due. site.yml alone would give the old image the settings of the new one."""
-    if names := [name for deploy in due(inventory) for name in deploy.services]:
+    if names := waiting(inventory):
         raise UserError(
             f"`image` of {', '.join(names)} has changed. First run: {hint('converge', inventory=inventory)}"
         )

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
-
 from freehold.controller import playbooks, secrets
 from freehold.controller.progress import console
+from freehold.errors import UserError
 from freehold.operations.deploys import changed_images
+from freehold.operations.deploys.broken import Broken
 
 
 def validate(inventory: str) -> None:
@@ -15,17 +15,26 @@ def validate(inventory: str) -> None:
     playbooks.play(inventory, "validate")
 
 
-def converge(inventory: str, rerun: Collection[str] = ()) -> None:
-    """Apply the inventory, deploy the images that have changed in it, and run the jobs in `rerun` again."""
+def converge(inventory: str) -> None:
+    """Apply the inventory, and deploy the images that have changed in it."""
     playbooks.play(inventory, "validate")
-    deploys = changed_images.due(inventory, rerun)
+    deploys, broken = changed_images.due(inventory), Broken()
     waiting = [name for deploy in deploys for name in deploy.services]
-    playbooks.play(inventory, "site", variables={"service_deploying": waiting} if waiting else None)
-    deploy_changed(inventory, deploys)
+    with broken.noted() as variables:
+        playbooks.play(inventory, "site", variables={"service_deploying": waiting, **variables})
+    deploy_changed(inventory, deploys, broken)
+    broken.report()
 
 
-def deploy_changed(inventory: str, deploys: list[changed_images.Deploy]) -> None:
-    """Deploy each image, one after the other."""
+def deploy_changed(inventory: str, deploys: list[changed_images.Deploy], broken: Broken) -> None:
+    """Deploy each image, one after the other. A failure holds back only the services that come after its own."""
+    failed: set[str] = set()
     for deploy in deploys:
-        console.print(f"Deploying {deploy.image} to {', '.join(deploy.services)}.")
-        playbooks.play(inventory, "deploy", variables=deploy.variables)
+        try:
+            if earlier := sorted(failed & deploy.after):
+                raise UserError(f"{deploy.image} was not deployed, because it comes after {', '.join(earlier)}.")
+            console.print(f"Deploying {deploy.image} to {', '.join(deploy.services)}.")
+            playbooks.play(inventory, "deploy", variables=deploy.variables)
+        except UserError as error:
+            failed.update(deploy.services)
+            broken.reasons |= dict.fromkeys(deploy.services, str(error))

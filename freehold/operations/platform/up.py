@@ -28,6 +28,7 @@ from freehold.controller.state_folders import LAB_INVENTORY, VAGRANT_INVENTORY
 from freehold.errors import UserError
 from freehold.lab import Lab, lab_name
 from freehold.operations.deploys import changed_images
+from freehold.operations.deploys.broken import Broken
 from freehold.operations.platform import converge, site_name
 from freehold.sample import shop
 
@@ -49,6 +50,7 @@ class Run:
     skipped: list[dict[str, str]] = field(default_factory=list)
     hosts: list[str] = field(default_factory=list)
     deploys: list[changed_images.Deploy] = field(default_factory=list)
+    broken: Broken = field(default_factory=Broken)
 
     @property
     def is_lab(self) -> bool:
@@ -161,7 +163,9 @@ def _site(run: Run, current: Phase) -> None:
     deploying = [*run.shop_services] if run.deploys_shop and _has_new_image(run) else []
     run.deploys = [] if run.recovers else changed_images.due(run.inventory)
     deploying += [name for deploy in run.deploys for name in deploy.services]
-    run.hosts = run.play("site", current, service_deploying=deploying, recover=run.recovers, recover_as_of=run.as_of)
+    recovery = {"recover": run.recovers, "recover_as_of": run.as_of}
+    with run.broken.noted() as variables:
+        run.hosts = run.play("site", current, service_deploying=deploying, **recovery, **variables)
 
 
 def _has_new_image(run: Run) -> bool:
@@ -252,7 +256,8 @@ def up(inventory: str, *, recover: bool = False, as_of: int = 0) -> None:
     run.phase("site", _site)
     if run.deploys_shop:
         run.phase("deploy", _deploy)
-    converge.deploy_changed(inventory, run.deploys)
+    converge.deploy_changed(inventory, run.deploys, run.broken)
+    run.broken.report()
     run.phase("smoke", _test_site)
     seconds = round(time.time() - started, 1)
     _report(run, seconds)

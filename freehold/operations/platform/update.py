@@ -10,6 +10,7 @@ from freehold.controller import playbooks
 from freehold.controller.hints import hint
 from freehold.controller.progress import console, phase
 from freehold.errors import NoAnswerError, UserError
+from freehold.operations.deploys.broken import Broken
 
 # etcd waits for a second round while Patroni is updated.
 ROUNDS = 2
@@ -72,14 +73,17 @@ def update(inventory: str, wishes: Wishes, *, check: bool) -> None:
     waits = _show(look(inventory, variables | request))
     if check:
         return
+    broken = Broken()
     for _ in range(ROUNDS):
         if not waits:
-            return
-        playbooks.play(inventory, "update", variables=variables | request)
+            break
+        with broken.noted() as noted:
+            playbooks.play(inventory, "update", variables=variables | request | noted)
         request = {}
         waits = _show(look(inventory, variables))
         if waits and until and time.time() > until:
             console.print(f"The time is up. To continue, run: {hint('update', inventory=inventory)}")
-            return
+            waits = False
     if waits:
         raise UserError("The update has not removed the reasons above. Look at these hosts.")
+    broken.report()

@@ -38,8 +38,11 @@ def _check(name: str, value: str) -> None:
         raise UserError(f"The secret {name} must be a text of 1 to {MAX_BYTES} bytes, without a NUL byte.")
 
 
-def store(inventory: str, values: Mapping[str, Mapping[str, str]], state: str = GIVEN) -> None:
-    """Add a version for each value that is new, by service and name. The vault gets all of them or none."""
+def store(inventory: str, values: Mapping[str, Mapping[str, str]], state: str = GIVEN) -> dict[str, Any]:
+    """Add a version for each value that is new, by service and name. The vault gets all of them or none.
+
+    Return what `put_back` needs to undo that.
+    """
     now = datetime.now(UTC).strftime("%Y-%m-%d %H:%M:%S")
     with locked(paths.project() / ".state" / "locks" / "vault"):
         vault = Vault(inventory)
@@ -56,6 +59,17 @@ def store(inventory: str, values: Mapping[str, Mapping[str, str]], state: str = 
                     stored.setdefault(service, {})[name] = [one.stored() for one in [*earlier, new][-MAX_VERSIONS:]]
         if stored != before:
             vault.change({VARIABLE: stored})
+    return {service: before.get(service) for service in stored if stored[service] != before.get(service)}
+
+
+def put_back(inventory: str, earlier: Mapping[str, Any]) -> None:
+    """Give services the secrets that they had before a call of `store`."""
+    if not earlier:
+        return
+    with locked(paths.project() / ".state" / "locks" / "vault"):
+        vault = Vault(inventory)
+        stored = {service: one for service, one in {**vault.values[VARIABLE], **earlier}.items() if one}
+        vault.change({VARIABLE: stored or None})
 
 
 def _read_value(name: str) -> str:

@@ -1,0 +1,133 @@
+"""Let the hosts release images, and show their progress. No playbook runs (docs/decisions/0070-releases.md)."""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import time
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import ExitStack
+from dataclasses import dataclass, field
+from typing import Any
+
+from freehold.controller import audit, resolved, ssh
+from freehold.controller.hints import hint
+from freehold.controller.progress import Phase, notes, phase
+from freehold.errors import NoAnswerError, UserError
+
+PROGRAM = ("/usr/local/lib/freehold/replicas/releases.py", "/etc/freehold/releases.json")
+# Prints who has the lock of controller/cluster_lock.py.
+TURN = "flock --nonblock /run/freehold-turn true || cat /run/freehold-turn"
+TURN_PAUSE_SECONDS = 2
+RECONNECT = """
+test -S "/run/pgbouncer/.s.PGSQL.$1" || exit 0
+cd / && exec runuser -u pgbouncer -- psql --no-psqlrc --host /run/pgbouncer --port "$1" --command RECONNECT pgbouncer
+"""
+ASK_SECONDS = 15
+
+
+class RefusedError(UserError):
+    """A release has failed, and its images are not recorded."""
+
+
+@dataclass(frozen=True)
+class Record:
+    """What the hosts know: the image of each service, and the checksum of each Compose project.
+
+    `host` has answered, and can lead a release. It is empty if no host has the program or reaches etcd.
+    """
+
+    host: str = ""
+    images: dict[str, str] = field(default_factory=dict)
+    applied: dict[str, str] = field(default_factory=dict)
+
+
+def _remote(command: str) -> str:
+    return ssh.as_root(PROGRAM[0], command, PROGRAM[1])
+
+
+def read(inventory: str) -> Record:
+    """Return the record from the app host that answers first."""
+    answers = ssh.ask_any(resolved.platform(inventory).log_ins("app"), _remote("show"))
+    # A login may print other lines first.
+    found = ((host, one.stdout.splitlines()[-1]) for host, one in answers.items() if not one.returncode)
+    return next((Record(host, **json.loads(line)) for host, line in found), Record())
+
+
+def release(inventory: str, wish: Mapping[str, Any], *, host: str = "", address: str = "") -> None:
+    """Release what a Wish of freehold_agent/releases/leader.py says. `address` is where users reach it.
+
+    Raises:
+        RefusedError: the hosts have gone back.
+        NoAnswerError: the result is unknown.
+    """
+    platform = resolved.platform(inventory)
+    _await_playbooks(platform)
+    if not (host := host or read(inventory).host):
+        raise RefusedError(
+            f"No app host can lead a release. Check `{hint('status', inventory=inventory)}`, and after an upgrade run "
+            f"`{hint('converge', inventory=inventory)}`."
+        )
+    by = os.environ.get("FREEHOLD_OPERATOR") or audit.operator()
+    with ExitStack() as shown:
+
+        def begin(name: str) -> Phase:
+            shown.close()
+            return shown.enter_context(phase(name))
+
+        for event, text in _events(platform.log_ins(host)[host], {**wish, "by": by}):
+            if event == "done":
+                return
+            if event == "failed":
+                raise RefusedError(text)
+            _show(platform, begin, event, text, address)
+        raise NoAnswerError(
+            f"The connection to {host} has ended. The hosts finish the release, or go back. "
+            f"See `{hint('history', inventory=inventory)}`."
+        )
+
+
+def _show(platform: resolved.Platform, begin: Callable[[str], Phase], event: str, text: str, address: str) -> None:
+    if event == "step":
+        begin(text)
+    elif event == "answering":
+        current = begin("keep running")
+        current.announce(f"the hosts run it{address and f' at {address}'}")
+        current.announce(f"they go back if it exits within {text} s, also after Ctrl-C")
+    elif event == "prepared":
+        # PgBouncer's prepared statements fail after a migration, until their connection closes.
+        remote = ssh.as_root("sh", "-c", RECONNECT, "sh", str(platform.ports["pgbouncer"]))
+        ssh.ask_all(platform.log_ins("postgres"), remote, seconds=ASK_SECONDS)
+    else:
+        notes.print(f"       {text}")
+
+
+def _events(log_in: list[str], wish: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
+    command = ssh.command(log_in, _remote("lead"))
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as leader:
+        assert leader.stdin is not None
+        assert leader.stdout is not None
+        try:
+            with leader.stdin:
+                json.dump(wish, leader.stdin)
+            for line in (one for one in leader.stdout if one.startswith('{"event"')):
+                found = json.loads(line)
+                yield found["event"], found["text"]
+        finally:
+            leader.terminate()
+
+
+def _await_playbooks(platform: resolved.Platform) -> None:
+    """Wait while a playbook changes the hosts. An update may have one of them drained."""
+    said, began = "", time.monotonic()
+    while True:
+        answers = ssh.ask_any(platform.log_ins("etcd"), ssh.as_root("sh", "-c", TURN))
+        if not (holder := next((one.stdout.strip() for one in answers.values() if not one.returncode), "")):
+            return
+        # This command's own playbook needs a moment to free its lock.
+        if is_long := time.monotonic() > began + TURN_PAUSE_SECONDS:
+            if holder != said:
+                notes.print(f"Waiting for {holder}.")
+            said = holder
+        time.sleep(TURN_PAUSE_SECONDS if is_long else 0.1)
