@@ -77,16 +77,18 @@ def _test(tiers: tuple[str, ...], role: str) -> int:
             help="Repeat the load at the goal's rate, or at the given one, and count the runs that pass.",
         ),
         Option(["--publish"], envvar="PUBLISH", is_flag=True, help="Write the result and its chart into the README."),
+        Option(["--deploys"], envvar="DEPLOYS", is_flag=True, help="Measure deploys and daily commands instead."),
         INVENTORY,
     ],
 )
-def _bench(inventory: str, quick: bool, rate: int | None, runs: int, publish: bool) -> int:
+def _bench(*, inventory: str, quick: bool, rate: int | None, runs: int, publish: bool, deploys: bool) -> int:
     """Find the highest rate with fast responses, and show the effect of overload and the CPU time per request.
 
     The requests include orders, so use it on a lab.
     """
     flags = [flag for flag, is_set in (("--quick", quick), ("--publish", publish)) if is_set]
-    command = [sys.executable, "-m", "tests.load.bench", f"--rate={rate or 0}", f"--runs={runs}", *flags]
+    words = ["tests.load.deploys"] if deploys else ["tests.load.bench", f"--rate={rate or 0}", f"--runs={runs}", *flags]
+    command = [sys.executable, "-m", *words]
     return subprocess.call(command, cwd=paths.HOME, env={**os.environ, "FREEHOLD_INVENTORY": inventory})
 
 

@@ -25,7 +25,7 @@ SUITES = {
     "platform": Suite("Monitoring, logins and deploys that fail", ("watching", "services")),
     "deploys": Suite(
         "Ways to run a service",
-        ("tutorial", "compose", "calls", "applications", "daily", "tasks", "access", "receipts"),
+        ("tutorial", "compose", "calls", "applications", "releases", "daily", "tasks", "access", "receipts"),
     ),
     "service-data": Suite("What services store", ("needs", "valkey", "volumes")),
     "keys": Suite("Encryption for services", ("encryption", "encryption-rotation")),

@@ -62,6 +62,11 @@ class Project:
 
     def deploy(self, release: str) -> None:
         """Deploy the files of a release."""
+        print(freehold(*self.prepare(release), seconds=DEPLOY_SECONDS))
+        self.release = release
+
+    def prepare(self, release: str) -> list[str]:
+        """Copy the files of a release, and return the words of the command that deploys them."""
         shutil.rmtree(self.folder, ignore_errors=True)
         shutil.copytree(SOURCES / self.name, self.folder, ignore=shutil.ignore_patterns("__pycache__"))
         texts = {file: file.read_text("utf-8") for file in self.folder.rglob("*") if file.is_file()}
@@ -69,19 +74,13 @@ class Project:
             file.write_text(text.replace(FIRST, release), "utf-8")
         for image in set(re.findall(rf"{images.REPOSITORY}/(\w+)", "".join(texts.values()))):
             images.build(image)
-        self._start()
-        self.release = release
-
-    def _start(self) -> None:
         file = record.file_of(self.site.inventory)
         if self.name not in record.owners(file):
             # The lab remembers the services of an earlier run. Without this record, they would be another's.
             keys = yaml.safe_load((self.folder / "compose.yaml").read_bytes())["services"]
             with record.changed(file, self.name, [], {f"{self.name}-{key}": [] for key in keys}):
                 pass
-        print(
-            freehold("deploy", f"--compose={self.folder}", f"--domain={self.domain}", "--yes", seconds=DEPLOY_SECONDS)
-        )
+        return ["deploy", f"--compose={self.folder}", f"--domain={self.domain}", "--yes"]
 
     def browser(self, seconds: float = 30) -> httpx.Client:
         """Return a client without cookies for the project's domain."""

@@ -1,0 +1,3 @@
+FROM localhost/freehold-test/python
+COPY hello.py /
+CMD ["python3", "-u", "/hello.py"]
