@@ -109,7 +109,7 @@ def test_an_image_that_exits_changes_nothing_and_says_why(hello: Project) -> Non
     before = stored(hello.site), containers(hello.site, "hello-web")
     with asked(hello, "/", "/pool") as seen:
         said = run(*hello.prepare("exits"), status=1)
-    assert "KeyError: 'DATABASE_URL'" in said
+    assert "KeyError: 'SIGNING_KEY'" in said
     assert "Likely cause: A variable is not set." in said
     assert (stored(hello.site), containers(hello.site, "hello-web")) == before
     assert (seen.keys(), answers(hello)) == ({"second first", "second none"}, {"second"})
@@ -167,7 +167,7 @@ def test_rollback_and_restart_fail_no_request(hello: Project) -> None:
 
 def test_a_failed_first_deploy_leaves_no_entry(hello: Project) -> None:
     other, before = Project(hello.site, "other"), stored(hello.site)
-    assert "KeyError: 'DATABASE_URL'" in run(*other.prepare("exits"), status=1)
+    assert "KeyError: 'SIGNING_KEY'" in run(*other.prepare("exits"), status=1)
     assert (stored(hello.site), other.replicas()) == (before, [])
 
 

@@ -23,7 +23,7 @@ class Handler(BaseHTTPRequestHandler):
 
 
 if RELEASE == "exits" or TOKEN == "wrong":  # noqa: S105
-    os.environ["DATABASE_URL"]
+    os.environ["SIGNING_KEY"]
 if RELEASE == "crashes-on-one-host" and TOKEN == "none" and socket.gethostname().startswith("node2"):  # noqa: S105
     threading.Timer(8, lambda: (print("the eighth second"), os._exit(1))).start()
 signal.signal(signal.SIGTERM, lambda *_: sys.exit())
