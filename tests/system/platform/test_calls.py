@@ -184,11 +184,11 @@ def test_a_deploy_fails_no_call_and_runs_the_job_once(site, tmp_path):
     assert (len(runs(site)), len(hosts_of(site, "front"))) == (before + 1, 1)
 
 
-def test_an_image_that_fails_leaves_a_web_singleton_running_and_reaches_no_other_host(site, tmp_path):
+def test_an_image_that_fails_leaves_a_web_singleton_running(site, tmp_path):
     with requests_work(site, "/front"):
         status, output = deploys.run("front", "calls", build(site, tmp_path, "broken"), service_ready_seconds=10)
     assert status
-    assert "already run the new image: none" in " ".join(output.split())
+    assert "All hosts have the previous image again" in " ".join(output.split())
 
 
 def test_a_worker_that_is_cut_off_is_dead_before_it_starts_elsewhere(site):

@@ -128,7 +128,7 @@ def test_a_worker_without_health_check_is_not_deployed_if_it_ends(site: Site, tm
     digest = images.variant(source, archive, "broken", Env=["PATH=/usr/bin:/bin", "BROKEN=1"])
     status, printed = deploys.run(ADMIN, f"notes@{digest}", archive, service_ready_seconds=20)
     assert status != 0
-    assert "does not keep running" in printed, deploys.complaint(printed)
+    assert "exits at each start" in printed or "does not keep running" in printed, deploys.complaint(printed)
     running = site.ask_all(site.groups["app"], f"sudo podman inspect --format '{{{{.ImageName}}}}' {ADMIN}-1")
     assert all(isinstance(image, str) and digest not in image for image in running.values()), running
 

@@ -134,7 +134,7 @@ def test_status_names_a_replica_that_keeps_crashing(site: Site) -> None:
 @pytest.mark.parametrize(
     ("settings", "said"),
     [
-        ({"Cmd": ["orders", "no-such-command"]}, "runs the previous image again"),
+        ({"Cmd": ["orders", "no-such-command"]}, "All hosts have the previous image again"),
         ({"Env": ["PATH=/opt/orders/bin:/usr/bin:/bin", "PYTHONPATH=/nowhere"]}, "svc-orders-api-pre-deploy"),
     ],
     ids=["never ready", "failing migration"],
@@ -142,7 +142,7 @@ def test_status_names_a_replica_that_keeps_crashing(site: Site) -> None:
 def test_an_image_that_does_not_work_is_not_deployed(
     site: Site, tmp_path: Path, settings: dict[str, object], said: str
 ) -> None:
-    """The host that tried it goes back, the others never see it, and the record stays."""
+    """The host that tried it goes back, the others never run it, and the record stays."""
     before, record = running(site), recorded(site)
     archive = tmp_path / "orders.tar"
     digest = images.variant(site.lab.state / "artifacts" / "orders.tar", archive, tmp_path.name, **settings)
