@@ -1,4 +1,11 @@
 ---
+# A release of another service can have ended since prepare.yml. Its files must not get the previous image.
+- name: Read from etcd what each service runs now
+  freehold.platform.service_images:
+    services: "{{ __service_here }}"
+    record: "{{ __service_record }}"
+  register: __service_recorded
+
 - name: Write the units, settings and secrets
   ansible.builtin.import_tasks: files.yml
 
