@@ -17,8 +17,9 @@ from freehold.controller.progress import Phase, notes, phase
 from freehold.errors import NoAnswerError, UserError
 
 PROGRAM = ("/usr/local/lib/freehold/replicas/releases.py", "/etc/freehold/releases.json")
-# Prints who has the lock of controller/cluster_lock.py.
-TURN = "flock --nonblock /run/freehold-turn true || cat /run/freehold-turn"
+# Prints who has the lock of controller/cluster_lock.py, after a mark, because a login may print other lines first.
+HELD = "freehold-turn held"
+TURN = f"flock --nonblock /run/freehold-turn true || {{ echo {HELD}; cat /run/freehold-turn; }}"
 TURN_PAUSE_SECONDS = 2
 RECONNECT = """
 test -S "/run/pgbouncer/.s.PGSQL.$1" || exit 0
@@ -123,7 +124,8 @@ def _await_playbooks(platform: resolved.Platform) -> None:
     said, began = "", time.monotonic()
     while True:
         answers = ssh.ask_any(platform.log_ins("etcd"), ssh.as_root("sh", "-c", TURN))
-        if not (holder := next((one.stdout.strip() for one in answers.values() if not one.returncode), "")):
+        printed = next((one.stdout for one in answers.values() if not one.returncode), "")
+        if not (holder := printed.partition(HELD)[2].strip()):
             return
         # This command's own playbook needs a moment to free its lock.
         if is_long := time.monotonic() > began + TURN_PAUSE_SECONDS:

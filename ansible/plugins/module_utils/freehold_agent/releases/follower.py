@@ -14,7 +14,7 @@ from typing import Any
 from ..etcd import UnreachableError
 from ..processes import FailedError
 from ..services.record import SINGLETONS
-from ..waiting import wait_for
+from ..waiting import retried, wait_for
 from .board import (
     AWAIT,
     DUE,
@@ -118,7 +118,11 @@ class Follower:
                     # Before the next host takes its replicas out.
                     self._follow(name, local)
             return
-        steps = {PULL: local.pull, PREPARE: local.prepare, AWAIT: lambda image: self._await(name, local, image)}
+        steps: dict[str, Callable[[str], None]] = {
+            PULL: local.pull,
+            PREPARE: local.prepare,
+            AWAIT: lambda image: self._await(name, local, image),
+        }
         step = steps.get(order.step) or (lambda image: local.watch(image, lambda: self._is_current(name, order)))
         self._try(name, local, order, lambda: step(order.image))
 
@@ -135,7 +139,8 @@ class Follower:
         local.await_ready(image)
 
     def _is_current(self, name: str, order: Order) -> bool:
-        return self._board.view().order(name) == order
+        # An election in etcd is no failure of the service.
+        return retried(self._board.view, LEASE_SECONDS, despite=UnreachableError).order(name) == order
 
     def _try(self, name: str, local: Local, order: Order, step: Callable[[], None]) -> bool:
         failure = ""

@@ -96,7 +96,10 @@ class Leader:
         self._lease, self._renewed = self._board.renewed("", LEASE_SECONDS), time.monotonic()
         locks, has_said = {ORDERS + name: Order(self._lease) for name in self._images}, False
         while not self._board.write_all(locks, self._lease, if_new=True):
-            if (busy := sorted(name for name in self._images if self._view().order(name))) and not has_said:
+            view = self._view()
+            if all(view.order(name) == Order(self._lease) for name in self._images):  # an answer of etcd got lost
+                break
+            if (busy := sorted(filter(view.order, self._images))) and not has_said:
                 self._say("wait", f"another release of {', '.join(busy)} is under way")
                 has_said = True
             time.sleep(5 * PAUSE_SECONDS)
