@@ -116,7 +116,7 @@ def run(inventory: str, change: Change, lock: Path, address: str) -> Broken:
 
 def _running(inventory: str, names: Sequence[str]) -> list[str]:
     answers = playbooks.answers(inventory, "app", "history").values()
-    images = next((answer["images"] for answer in answers if "images" in answer), {})
+    images: dict[str, str] = next((answer["images"] for answer in answers if "images" in answer), {})
     return [name for name in names if name in images]
 
 

@@ -10,7 +10,8 @@ from freehold.operations.deploys import history, releases
 
 def _named(inventory: str, given: str) -> list[resolved.Service]:
     """Return the services of a name, of names with commas between them, or of a project."""
-    known, found = resolved.services(inventory), {}
+    known = resolved.services(inventory)
+    found: dict[str, resolved.Service] = {}
     for name in given.split(","):
         named = [known[name]] if name in known else [one for one in known.values() if name and one.project == name]
         if not named:

@@ -108,10 +108,11 @@ def sql(host: Host, statement: str, user: str = "postgres", database: str = NAME
 def converge(host: Host) -> list[str]:
     databases = [{"owner_connections": None, "init": []} | one for one in member_databases(NEEDS, [])]
     users = [{"name": name, "password": "secret"} for one in databases for name in (one["owner"], *one["users"])]
-    params = {"users": users, "databases": databases, "pooler": "pgbouncer", "monitor": "prometheus"}
+    params: dict[str, object] = {"users": users, "databases": databases, "pooler": "pgbouncer", "monitor": "prometheus"}
     params |= {"patient_owners": True, "monitored": {"database": "postgres", "schema": "freehold_monitoring"}}
     source = (ROOT / "ansible/plugins/modules/patroni_member.py").read_text()
-    return json.loads(host.run(f"python3 -c {shlex.quote(CONVERGE)}", json.dumps({"source": source, "params": params})))
+    given = json.dumps({"source": source, "params": params})
+    return list(json.loads(host.run(f"python3 -c {shlex.quote(CONVERGE)}", given)))
 
 
 def state(host: Host) -> str:
@@ -150,6 +151,7 @@ class Session:
     def ask(self, statement: str) -> str:
         """Return the first line of the answer."""
         print(f"{statement};", file=self._process.stdin, flush=True)
+        assert self._process.stdout
         return self._process.stdout.readline().strip()
 
     def __enter__(self) -> Session:  # noqa: PYI034
@@ -194,7 +196,9 @@ def delete_data(host: Host) -> None:
 
 
 @pytest.fixture
-def freehold(server: Host, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture) -> Freehold:
+def freehold(
+    server: Host, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> Freehold:
     """Return a function that runs `freehold restore`, and returns its status and output."""
     script = f'for last; do :; done; exec podman exec --interactive {server.name} sh -c "${{last#sudo }}"'
     (tmp_path / "ssh").write_text(f"#!/bin/sh\n{script}\n")
@@ -329,6 +333,7 @@ def test_an_interrupted_load_leaves_the_service_its_database(host: Host, freehol
     host.sql("CREATE ROLE slowly")
     command = ["podman", "exec", "--interactive", host.name, "sh", "-c", f"echo $$; exec {shlex.join(words)}"]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as load:
+        assert load.stdout
         process = int(load.stdout.readline())
         wait_until(lambda: host.sql("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'"))
         host.sql("DROP ROLE slowly")

@@ -21,7 +21,8 @@ def test_hosts_and_services_are_kept_without_secrets(tmp_path: Path, monkeypatch
     inventory, state = tmp_path / "inventories/shop", tmp_path / ".state/shop"
     shutil.copytree(ROOT / "inventories/example", inventory)
     state.mkdir(parents=True)
-    own = {"name": "own", "image": "own:1", "settings": {"KEY": "{{ key }}"}, "command": ["serve", "{{ key }}"]}
+    own: dict[str, object] = {"name": "own", "image": "own:1"}
+    own |= {"settings": {"KEY": "{{ key }}"}, "command": ["serve", "{{ key }}"]}
     own |= {"port": 80, "routes": [{"path": "/own/more"}, {"path": "/own/"}], "needs": {"postgres": {}}}
     variables = {"sample_shop_enabled": False, "key": HIDDEN, "services": [own]}
     (inventory / "group_vars/all/vault.yml").write_text(yaml.safe_dump(variables))

@@ -112,7 +112,7 @@ def test_an_image_that_exits_changes_nothing_and_says_why(hello: Project) -> Non
     assert "KeyError: 'SIGNING_KEY'" in said
     assert "Likely cause: A variable is not set." in said
     assert (stored(hello.site), containers(hello.site, "hello-web")) == before
-    assert (seen.keys(), answers(hello)) == ({"second first", "second none"}, {"second"})
+    assert (set(seen), answers(hello)) == ({"second first", "second none"}, {"second"})
 
 
 def test_a_changed_secret_runs_only_the_role_of_services(hello: Project) -> None:
@@ -132,7 +132,7 @@ def test_a_secret_that_breaks_the_service_leaves_the_vault(hello: Project) -> No
     before = stored(hello.site)
     with asked(hello, "/") as seen:
         run(*with_token(hello, "second", "wrong"), status=1)
-    assert (stored(hello.site), seen.keys()) == (before, {"second next"})
+    assert (stored(hello.site), set(seen)) == (before, {"second next"})
 
 
 def test_a_late_crash_on_one_host_takes_all_hosts_back(hello: Project) -> None:

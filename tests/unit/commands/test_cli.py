@@ -206,7 +206,7 @@ def test_a_shell_completes_names(tmp_path: Path) -> None:
     assert done.stdout == "example\n"
 
 
-RECORD = {
+RECORD: dict[str, Any] = {
     "images": {"shop": "shop@sha256:b", "mails": ""},
     "histories": {
         "shop": [
@@ -227,8 +227,8 @@ def test_history_is_read_by_people_and_programs(
     keys |= {f"shop/history/{one['at']}": json.dumps(one) for one in RECORD["histories"]["shop"]}
     pairs = [{"key": encode(f"{PREFIX}{key}")} | ({"value": encode(one)} if one else {}) for key, one in keys.items()]
     listed = subprocess.CompletedProcess([], status, json.dumps({"kvs": pairs}))
-    monkeypatch.setattr(history.resolved, "platform", lambda _: SimpleNamespace(ports=PORTS, log_ins=str))
-    monkeypatch.setattr(history.ssh, "ask_any", lambda *_: {"data1": listed})
+    monkeypatch.setattr("freehold.controller.resolved.platform", lambda _: SimpleNamespace(ports=PORTS, log_ins=str))
+    monkeypatch.setattr("freehold.controller.ssh.ask_any", lambda *_: {"data1": listed})
     answers = {"app1": {"unreachable": True}, "app2": RECORD} if status else {}
     monkeypatch.setattr("freehold.controller.playbooks.answers", lambda *_: answers)
     history.show("lab", "shop", as_json=True)

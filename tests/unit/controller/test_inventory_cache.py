@@ -14,7 +14,7 @@ from freehold.controller import inventory_cache, playbooks
 from freehold.controller.inventory_cache import Part
 from tests import ROOT
 
-ENTRY = {"name": "blog", "image": "blog@sha256:1", "archive": record.archive(Path("1.tar")), "port": 80}
+ENTRY = {"name": "blog", "image": "blog@sha256:1", "archive": "1.tar", "port": 80}
 
 
 class Project:
@@ -53,7 +53,7 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Project:
 
 
 def test_a_release_outdates_nothing_and_a_changed_entry_only_the_services(project: Project) -> None:
-    project.deploy(ENTRY | {"image": "blog@sha256:2", "archive": record.archive(Path("2.tar")), "settings": {"A": "1"}})
+    project.deploy(ENTRY | {"image": "blog@sha256:2", "archive": "2.tar", "settings": {"A": "1"}})
     (project.state / "deployed.json").write_text("{}")
     assert project.evaluated() == []
     project.deploy(ENTRY | {"port": 81})

@@ -23,6 +23,7 @@ from freehold_agent import autoscaler
 from freehold_agent.etcd import UnreachableError
 from freehold_agent.replicas import agent as replicas
 from freehold_agent.services import host as service_host
+from freehold_agent.services.shares import share
 from tests import ROOT
 from tests.static.inventory.conftest import run_playbook
 from tests.support import plugins
@@ -608,7 +609,7 @@ def test_replicas_are_spread_evenly_and_the_first_by_name_have_one_more(most: in
     assert sum(counts) == most
     assert counts == sorted(counts, reverse=True)
     assert max(counts) - min(counts) <= 1
-    assert counts == [replicas.share(most, sorted(HOSTS), host) for host in HOSTS]
+    assert counts == [share(most, sorted(HOSTS), host) for host in HOSTS]
 
 
 POLICY = {"min": 2, "max": 7, "metrics": [{"name": "cpu", "target": 0.7}]}
