@@ -8,7 +8,7 @@ from contextlib import AbstractContextManager, suppress
 from typing import Any
 
 from ..processes import FailedError
-from ..services.exits import last_words
+from ..services.exits import has_crashed, last_words
 from ..services.host import HostProxy, Service, alone, remembered_spread
 from ..services.shares import wanted
 from ..services.steps import Machine, Steps
@@ -87,11 +87,12 @@ class Local:
         units, young = steps.host.units, dict(self._exits)
         while young and is_wanted():
             for unit, before in list(young.items()):
-                running = units.running_seconds(unit)
-                if units.exits(unit) > before:
+                running, has_exited = units.running_seconds(unit), units.exits(unit) > before
+                # A worker may end after each batch.
+                if has_exited and (steps.service.is_web or has_crashed(unit, 10 * seconds)):
                     raise FailedError(f"{unit} has exited soon after its start.\n{last_words(unit, 10 * seconds)}")
                 # The load can fall, and a singleton can move.
-                if running >= seconds or unit not in units.alive():
+                if has_exited or running >= seconds or unit not in units.alive():
                     del young[unit]
             time.sleep(PAUSE_SECONDS * bool(young))
 

@@ -42,8 +42,18 @@ def _text(message: object) -> str:
     return re.sub(r"\x1b\[[0-9;]*m|[\x00-\x08\x0b-\x1f\x7f]", "", text).rstrip()[:500]
 
 
+def has_crashed(unit: str, seconds: float) -> bool:
+    """Return whether the last run of a unit has ended with another status than 0."""
+    ends = (str(one.get("MESSAGE")) for one in reversed(_entries(unit, seconds)) if "CONTAINER_ID" not in one)
+    return "Failed" in next((text for text in ends if re.search("Failed with result|Deactivated", text)), "Failed")
+
+
 def last_words(unit: str, seconds: float) -> str:
     """Return `explain` for the last seconds of a unit."""
+    return explain(_entries(unit, seconds))
+
+
+def _entries(unit: str, seconds: float) -> list[dict[str, object]]:
     options = ("--output=json", "--output-fields=MESSAGE,CONTAINER_ID", "--lines=200", f"--since=-{seconds + 2:.0f}s")
     found = run("journalctl", "--no-pager", "--quiet", "--all", f"--unit={unit}", *options, check=False)
-    return explain([json.loads(line) for line in found.split("\n") if line])
+    return [json.loads(line) for line in found.split("\n") if line]
