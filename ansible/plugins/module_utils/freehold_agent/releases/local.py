@@ -5,6 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager, suppress
+from pathlib import Path
 from typing import Any
 
 from ..processes import FailedError
@@ -24,6 +25,8 @@ class Local:
         self._name, self._config = name, config
         # When the replicas got an image that is not recorded yet, and when their files had changed before that.
         self._switched_at = self._files_at = 0.0
+        # It exists while the replicas lack the recorded image that their files have, also if this program restarts.
+        self._unfinished = Path(f"/run/freehold-releases.{name}.unfinished")
         self._exits: dict[str, int] = {}
         self.did: list[str] = []
 
@@ -101,19 +104,23 @@ class Local:
         steps, since = self._steps(image), self._switched_at
         steps.pull()
         with self._alone():
-            if image_files.for_all(self._name, image):
+            was_interrupted = self._unfinished.exists()
+            if not self.has_image(image):
+                self._unfinished.touch()
+            if image_files.for_all(self._name, image) or was_interrupted:
                 # Replicas from before a failed release still have this image, and stay.
                 if since:
                     image_files.backdate(self._name, self._files_at)
                 try:
-                    steps.roll((lambda started: started >= since) if since else None)
+                    steps.roll(lambda started: started >= since)
                 except FailedError as error:
                     self.did.append(f"{image} does not run either: {error}")
+            self._unfinished.unlink(missing_ok=True)
             with suppress(FailedError):
                 steps.stand_by()
                 steps.take_requests()
         self._switched_at = 0
 
     def has_image(self, image: str) -> bool:
-        """Return whether the files of the service name this image."""
-        return image_files.configured(self._name) == image
+        """Return whether the service has this image, in its files and in its replicas."""
+        return image_files.configured(self._name) == image and not self._unfinished.exists()
