@@ -251,6 +251,7 @@ class Units:
         for unit in (f"multi-user.target.wants/svc-{name}@1.service", f"svc-{name}@.service"):
             Path(UNITS, unit).unlink(missing_ok=True)
         run("systemctl", "daemon-reload", check=False)
+        self.reset(f"svc-{name}@*.service", f"svc-{name}-pre-deploy.service")
         if os.path.exists(f"{NETWORKS}/svc-{name}.json"):
             run("podman", "network", "rm", "--force", f"svc-{name}")
         self.stand_down(name)
