@@ -49,9 +49,12 @@ def _update(
 def _drain(inventory: str, host: str, downtime: bool) -> None:
     """Give a host's work to the others and stop its services, so that you can repair or replace it."""
     from freehold.controller import playbooks
+    from freehold.operations.deploys.broken import Broken
 
-    playbooks.play(inventory, "update", variables={"drain": host, "downtime": downtime})
+    with (broken := Broken()).noted() as noted:
+        playbooks.play(inventory, "update", variables={"drain": host, "downtime": downtime, **noted})
     print(f"{host} has no work. To bring it back, run: {hint('resume', inventory=inventory)}")
+    broken.report()
 
 
 @COMMANDS.command("resume", params=[INVENTORY])
