@@ -20,8 +20,8 @@ from freehold.controller.progress import Phase
 from freehold.errors import UserError
 from freehold.operations.deploys import publishing
 from freehold.service_data import image_files, image_names
+from tests.integration.containers import registry_hosts
 from tests.integration.containers.registry_hosts import Host
-from tests.support import registry_hosts
 
 pytestmark = pytest.mark.slow("one minute", "applications")
 

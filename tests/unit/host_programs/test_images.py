@@ -26,8 +26,9 @@ from freehold_agent.etcd import Etcd, key_range
 from freehold_agent.images import upkeep
 from freehold_agent.images.storage import Image, blobs_of
 from freehold_agent.services.record import PREFIX
+from tests.integration.containers import registry_hosts
 from tests.integration.containers.registry_hosts import Host, opened
-from tests.support import archives, registry_hosts
+from tests.support import archives
 from tests.unit.host_programs.test_etcd_client import Connection, connection, free_endpoints
 
 __all__ = ["connection"]
