@@ -26,7 +26,7 @@ from tests import ROOT
 from tests.support import agent
 
 # They show their certificate to others, and present none at a port.
-CLIENTS = {"autoscaler", "grafana", "podman", "service", "syslog_ng"}
+CLIENTS = {"autoscaler", "grafana", "images", "podman", "service", "syslog_ng"}
 # They read the file at each connection.
 NEED_NO_RELOAD = {"alertmanager", "etcd", "node_exporter", "prometheus"}
 

@@ -95,7 +95,7 @@ def test_its_database_goes_back_alone_and_that_can_be_undone(site: Site) -> None
     printed = freehold("restore", f"--service={NAME}", f"--undo={kept}", confirm)
     site.sql("ALTER TABLE migrated RENAME TO seen", NAME)
     works(site, site.groups["app"])
-    freehold(*shlex.split(printed.rpartition(": freehold ")[2]), confirm)
+    freehold(*shlex.split(printed.rpartition("freehold ")[2]), confirm)
     assert site.sql("SELECT count(*) FROM pg_database WHERE datname ~ '_until_'") == [["0"]]
 
 
