@@ -153,7 +153,7 @@ _SERVICES = application.Service(
 
 @COMMANDS.command("rollback", params=[_SERVICES, INVENTORY])
 def _rollback(inventory: str, service: str) -> None:
-    """Go back to the image before the last deploy. No migration runs."""
+    """Go back to the previous image. No migration runs."""
     from freehold.operations.deploys import daily
 
     daily.rollback(inventory, service or ",".join(application.services(inventory)))

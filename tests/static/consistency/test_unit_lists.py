@@ -69,7 +69,7 @@ def test_status_shows_every_server(unit: str) -> None:
 def test_site_runs_each_component_on_its_groups() -> None:
     """Patterns of plays cannot come from `topology_components`, because validate.yml reads them as text."""
     found: dict[str, set[str]] = {}
-    for play in playbook("site.yml")[1:]:
+    for play in playbook("site.yml")[1:-1]:
         hosts = [play["hosts"]] if isinstance(play["hosts"], str) else play["hosts"]
         for role in play.get("roles", []):
             found.setdefault(role["role"], set()).update(one for one in hosts if not one.startswith("!"))

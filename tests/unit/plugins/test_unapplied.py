@@ -71,7 +71,7 @@ def test_files_before_a_refused_one(tmp_path: Path, applied: list[str], *, keeps
 
 def test_no_notes_after_the_end_of_site_yml(tmp_path: Path) -> None:
     """A playbook that follows in the same run would never remove them."""
-    end = yaml.safe_load((HOME / "ansible/site.yml").read_text(encoding="utf-8"))[-1]["tasks"]
+    end = yaml.safe_load((HOME / "ansible/site.yml").read_text(encoding="utf-8"))[-2]["tasks"]
     begin = {"set_fact": {"__site_notes": {"run": "1", "folder": f"{tmp_path}/notes"}}}
     before, after = (
         {"config_files": {"files": [{"dest": str(tmp_path / name), "content": "new", **USER}]}} for name in "ab"
