@@ -53,10 +53,11 @@ def test_from_a_compose_file_to_a_public_address_with_a_database(site: Site, fol
     (plan,) = map(run, commands(2))
     assert all(name in plan for name in ("hello-web", "hello-db", "hello.example.com"))
 
-    deploy, curl, logs = commands(3)
+    deploy, curl, logs, linked = commands(3)
     run(f"{deploy} --yes")  # there is no terminal for the question
     assert run(curl) == "Hello, visitor 1!\n"
     watch.wait_for(lambda: [] if "GET / " in (log := run(logs)) else [log])
+    assert "GET / " in run(linked, cwd=folder)
 
     program = folder / "hello.py"
     program.write_text(program.read_text("utf-8").replace("Hello", "Welcome"), "utf-8")
