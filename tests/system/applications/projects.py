@@ -67,7 +67,7 @@ class Project:
 
     def prepare(self, release: str) -> list[str]:
         """Copy the files of a release, and return the words of the command that deploys them."""
-        shutil.rmtree(self.folder, ignore_errors=True)
+        self.delete_copy()
         shutil.copytree(SOURCES / self.name, self.folder, ignore=shutil.ignore_patterns("__pycache__"))
         texts = {file: file.read_text("utf-8") for file in self.folder.rglob("*") if file.is_file()}
         for file, text in texts.items():
@@ -81,6 +81,11 @@ class Project:
             with record.changed(file, self.name, [], {f"{self.name}-{key}": [] for key in keys}):
                 pass
         return ["deploy", f"--compose={self.folder}", f"--domain={self.domain}", "--yes"]
+
+    def delete_copy(self) -> None:
+        """Delete the folder, if there is one."""
+        if self.folder.exists():
+            shutil.rmtree(self.folder)
 
     def browser(self, seconds: float = 30) -> httpx.Client:
         """Return a client without cookies for the project's domain."""
@@ -116,7 +121,7 @@ def removed_afterwards(site: Site, *names: str) -> Iterator[None]:
         if not os.environ.get("FREEHOLD_KEEP"):
             file = record.file_of(site.inventory)
             for name in names:
-                shutil.rmtree(Project(site, name).folder, ignore_errors=True)
+                Project(site, name).delete_copy()
                 with record.changed(file, name, [], {}):
                     pass
             if record.owners(file).keys() <= set(names):
