@@ -1,1 +1,1 @@
-"""The images of services: their history, changes in the inventory, and deploys from CI."""
+"""The images of services: their releases and history, changes in the inventory, and deploys from CI."""

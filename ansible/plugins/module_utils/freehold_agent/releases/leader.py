@@ -105,7 +105,7 @@ class Leader:
             time.sleep(5 * PAUSE_SECONDS)
         self._images = {name: image or self._board.image(name) for name, image in self._images.items()}
         if missing := [name for name, image in self._images.items() if not image]:
-            raise FailedError(f"{', '.join(missing)} has never run.")
+            raise FailedError(f"{', '.join(missing)} has never run. Run `freehold converge` first.")
         limit, known = self._wish.hosts, self._config["hosts"]
         hosts = {name: [host for host in known[name] if not limit or host in limit] for name in self._images}
         everybody, end = {host for listed in hosts.values() for host in listed}, time.monotonic() + ARRIVAL_SECONDS
