@@ -3,11 +3,15 @@
 import json
 import ssl
 import sys
+import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from opentelemetry.proto.collector.trace.v1.trace_service_pb2 import ExportTraceServiceRequest
 from opentelemetry.proto.common.v1.common_pb2 import KeyValue
 from opentelemetry.proto.trace.v1.trace_pb2 import Span, Status
+
+# The threads of several exporters must not mix their lines.
+PRINTING = threading.Lock()
 
 
 def attributes(found: list[KeyValue]) -> dict[str, object]:
@@ -47,8 +51,8 @@ class Handler(BaseHTTPRequestHandler):
                         "failed": span.status.code == Status.STATUS_CODE_ERROR,
                         "attributes": attributes(list(span.attributes)),
                     }
-                    sys.stdout.write(json.dumps(told) + "\n")
-        sys.stdout.flush()
+                    with PRINTING:
+                        print(json.dumps(told), flush=True)
         self.send_response(status)
         self.send_header("Content-Type", "application/x-protobuf")
         self.send_header("Content-Length", "0")

@@ -35,7 +35,8 @@ class Collector(Process):
         self.endpoint = f"https://localhost:{port}/v1/traces"
 
     def start(self) -> None:
-        """Start the collector."""
+        """Start the collector, without spans. An earlier one can have been stopped in the middle of a line."""
+        self.log.unlink(missing_ok=True)
         program = Path(__file__).with_name("collector.py")
         certificates = (str(self._certificates.certificate), str(self._certificates.key))
         self.spawn([sys.executable, str(program), str(self.port), *certificates])
