@@ -365,9 +365,17 @@ def released_services(
             | {"is_singleton": one["singleton"], "is_task": bool(one["task"])},
             "scaling": shares.get(one["name"], {}),
             "has_schedules": bool(one["schedules"]),
+            "may_overlap": _may_overlap(one, groups),
+            "memory_mb": int(one["memory_mb"]),
         }
         for one in services
     }
+
+
+def _may_overlap(service: Mapping[str, Any], groups: dict[str, list[str]]) -> bool:
+    """Return whether a host may run more replicas during a release. A volume or a worker can rely on being alone."""
+    is_shared = service["kind"] == "web" or len(groups[service["hosts"]]) > 1
+    return is_shared and not (service["volumes"] or service["task"] or service["singleton"])
 
 
 def release_leaders(services: list[dict[str, Any]], groups: dict[str, list[str]]) -> dict[str, Any]:

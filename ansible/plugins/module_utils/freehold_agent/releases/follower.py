@@ -110,7 +110,7 @@ class Follower:
 
     def _obey(self, name: str, local: Local, order: Order) -> None:
         if order.step == SWITCH:
-            with self._turn(name, local):
+            with local.with_room(), self._turn(name, local):
                 view = self._board.view()
                 if view.order(name) != order or any(one.failure for one in view.reports(name, order).values()):
                     self._report(name, local, order, "")
@@ -170,7 +170,7 @@ class Follower:
 
     def _catch_up(self, name: str, local: Local, view: View) -> None:
         if local.is_known and not local.has_image(self._board.image(name)):
-            with self._turn(name, local):
+            with local.with_room(), self._turn(name, local):
                 self._follow(name, local)
         else:
             self._follow(name, local)
@@ -183,7 +183,7 @@ class Follower:
 
     @contextmanager
     def _turn(self, name: str, local: Local) -> Iterator[None]:
-        """Wait until no other host replaces replicas of a service."""
+        """Wait until no other host has taken replicas of a service out, if this one must do that."""
         if not local.needs_turn:
             yield
             return

@@ -3,19 +3,21 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Mapping
-from contextlib import AbstractContextManager, suppress
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import AbstractContextManager, contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
 from ..processes import FailedError
 from ..services.exits import has_crashed, last_words
 from ..services.host import HostProxy, Service, alone, remembered_spread
+from ..services.room import Room
 from ..services.shares import wanted
 from ..services.steps import Machine, Steps
 from . import image_files
 
 PAUSE_SECONDS = 1
+ROOM = Room()
 
 
 class Local:
@@ -28,6 +30,7 @@ class Local:
         # It exists while the replicas lack the recorded image that their files have, also if this program restarts.
         self._unfinished = Path(f"/run/freehold-releases.{name}.unfinished")
         self._exits: dict[str, int] = {}
+        self._stand_ins = 0
         self.did: list[str] = []
 
     @property
@@ -43,7 +46,22 @@ class Local:
     @property
     def needs_turn(self) -> bool:
         """Whether other hosts must do its work while its replicas are replaced here."""
-        return self.is_known and self.service.replicas > 0
+        return self.is_known and self.service.replicas > 0 and not self._stand_ins
+
+    @contextmanager
+    def with_room(self) -> Iterator[None]:
+        """Let new replicas start next to the old ones, as far as the service and the memory allow it."""
+        entry, spare = self._config()["services"].get(self._name, {}), []
+        with suppress(FailedError, OSError):  # the step itself reports a host proxy that does not answer
+            spare = self._steps("").spare_numbers() if entry.get("may_overlap") else []
+        if not spare:
+            yield
+            return
+        with ROOM.taken(self.service, entry["memory_mb"], len(spare)) as self._stand_ins:
+            try:
+                yield
+            finally:
+                self._stand_ins = 0
 
     def _steps(self, image: str) -> Steps:
         config = self._config()
@@ -54,7 +72,7 @@ class Local:
             known["replicas"] = wanted(entry["scaling"], config["host"], remembered_spread())
         seconds = int(config["ready_seconds"]), int(config["announce_seconds"])
         machine = Machine(HostProxy(config["socket"]), *seconds, config["volumes"], did=self.did)
-        return Steps(machine, Service(**known), entry["has_schedules"], is_scaled=bool(entry["scaling"]))
+        return Steps(machine, Service(**known), entry["has_schedules"], bool(entry["scaling"]), self._stand_ins)
 
     def _alone(self) -> AbstractContextManager[None]:
         return alone(self._name, int(self._config()["lock_seconds"]))

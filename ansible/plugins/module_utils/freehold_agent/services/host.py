@@ -41,6 +41,8 @@ CALL_SECONDS = 2
 # A worker without a health check is ready when it has run for this long.
 STEADY_SECONDS = 5
 MOST_EXITS = 3
+# The number of a replica is one digit of its address.
+MAX_REPLICAS = 9
 # Bits of `srv_admin_state` in HAProxy's answer to `show servers state` (its management guide, section 9.3).
 FORCED_MAINT, FORCED_DRAIN = 0x01, 0x08
 PASSED = ("L4OK", "L7OK")

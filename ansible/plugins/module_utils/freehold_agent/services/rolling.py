@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import time
 from dataclasses import dataclass
+from functools import partial
 
 from ..processes import FailedError
 from ..waiting import wait_for
@@ -34,16 +35,19 @@ class Roll:
             self.proxy.announce(service)
             time.sleep(self.announce_seconds)
         for replica in old:
-            took_calls = service.is_called and not service.is_web and is_listening(service.name, replica)
-            stop_after_last_request(self.units, self.proxy, [service], [service.unit(replica)])
-            self._start(replica)
-            if took_calls and not wait_for(lambda: is_listening(service.name, replica), self._seconds):  # noqa: B023
-                unit = service.unit(replica)
-                raise FailedError(f"{unit} listens on no port after {self._seconds} s\n{self.units.journal(unit)}")
-            if service.is_proxied:
-                self.proxy.undrain(service, replica)
+            self._renew([replica])
         if service.is_proxied:
             self.proxy.withdraw(service)
+
+    def with_stand_ins(self, old: list[int], spare: list[int]) -> None:
+        """Start new replicas with spare numbers. They do the work while the old ones finish theirs and start again.
+
+        So the units and addresses of a service are the same after each release.
+        """
+        self._start_next_to(spare, must_listen=self._take_calls(old))
+        for first in range(0, len(old), len(spare)):
+            self._renew(old[first : first + len(spare)])
+        self._stop(spare)
 
     def next_to(self, old: list[int]) -> None:
         """Start a new replica of a singleton, and stop the old ones when it is ready."""
@@ -51,23 +55,47 @@ class Roll:
         if not running:
             self._stop(old[1:])
             new, old = 2 if old[0] == 1 else 1, old[:1]
-            self.proxy.drain(self.service, new)
-            try:
-                self._start(new)
-            except FailedError:
-                self._stop([new])
-                raise
-            running = [new]
-        self.proxy.undrain(self.service, running[0])
+            self._start_next_to([new], must_listen=False)
+        self._admit(running[:1])
         self._stop(old)
 
     @property
     def _seconds(self) -> float:
         return self.service.start_seconds or self.ready_seconds
 
-    def _start(self, replica: int) -> None:
-        self.units.start(self.service.unit(replica))
-        wait_ready(self.units, self.proxy, self.service, replica, self.ready_seconds, is_patient=False)
+    def _take_calls(self, replicas: list[int]) -> bool:
+        service = self.service
+        return service.is_called and not service.is_web and any(is_listening(service.name, one) for one in replicas)
+
+    def _renew(self, replicas: list[int]) -> None:
+        must_listen = self._take_calls(replicas)
+        self._stop(replicas)
+        self._start(replicas, must_listen=must_listen)
+        self._admit(replicas)
+
+    def _start_next_to(self, replicas: list[int], *, must_listen: bool) -> None:
+        """Start further replicas. They get requests when all are ready, and are stopped if one fails."""
+        for replica in replicas if self.service.is_proxied else ():
+            self.proxy.drain(self.service, replica)
+        try:
+            self._start(replicas, must_listen=must_listen)
+        except FailedError:
+            self._stop(replicas)
+            raise
+        self._admit(replicas)
+
+    def _start(self, replicas: list[int], *, must_listen: bool) -> None:
+        service = self.service
+        self.units.start(*map(service.unit, replicas))
+        for replica in replicas:
+            wait_ready(self.units, self.proxy, service, replica, self.ready_seconds, is_patient=False)
+            if must_listen and not wait_for(partial(is_listening, service.name, replica), self._seconds):
+                unit = service.unit(replica)
+                raise FailedError(f"{unit} listens on no port after {self._seconds} s\n{self.units.journal(unit)}")
+
+    def _admit(self, replicas: list[int]) -> None:
+        for replica in replicas if self.service.is_proxied else ():
+            self.proxy.undrain(self.service, replica)
 
     def _stop(self, replicas: list[int]) -> None:
         if replicas:

@@ -6,7 +6,16 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
 from ..processes import FailedError
-from .host import STEADY_SECONDS, HostProxy, Service, Units, open_volumes, stop_after_last_request, wait_ready
+from .host import (
+    MAX_REPLICAS,
+    STEADY_SECONDS,
+    HostProxy,
+    Service,
+    Units,
+    open_volumes,
+    stop_after_last_request,
+    wait_ready,
+)
 from .rolling import Roll
 
 
@@ -37,12 +46,21 @@ class Steps:
     service: Service
     has_schedules: bool = False
     is_scaled: bool = False
+    # How many further replicas may run while the others are replaced.
+    stand_ins: int = 0
 
     def numbers(self) -> list[int]:
         """Return the replicas that this host should run."""
         if self.service.is_singleton:
             return (self.host.units.alive_of(self.service) or [1]) if self.service.has_lock else []
         return list(range(1, self.service.replicas + 1))
+
+    def spare_numbers(self) -> list[int]:
+        """Return the numbers that stand-ins can have, one for each replica if there are enough."""
+        service, alive = self.service, self.host.units.alive_of(self.service)
+        known = self.host.proxy.servers(service) if service.is_proxied else range(MAX_REPLICAS + 1)
+        free = [one for one in sorted(known) if one > service.replicas and one not in alive]
+        return free[: service.replicas]
 
     def start_times(self, started: Mapping[str, float]) -> list[float]:
         """Return when its running replicas were started. `started` is the result of Units.started."""
@@ -113,6 +131,10 @@ class Steps:
         if service.is_singleton and service.is_web:
             roll.next_to(old)
             return
+        running = [replica for replica in old if since[replica] is not None]
+        if spare := self.stand_ins and self.spare_numbers()[: min(self.stand_ins, len(running))]:
+            roll.with_stand_ins(sorted(old, key=running.__contains__), spare)
+            return
         if service.is_singleton:  # it can have had more replicas until now
             self.stop(old[1:])
             old = old[:1]
@@ -124,9 +146,9 @@ class Steps:
             stop_after_last_request(self.host.units, self.host.proxy, [self.service], units)
 
     def stop_leftover(self) -> None:
-        """Stop replica 2 of a former singleton, which has served until replica 1 started."""
-        if self.service.replicas == 1 and not (self.is_scaled or self.host.only_reports):
-            self.stop([one for one in self.host.units.alive_of(self.service) if one == 2])
+        """Stop the stand-ins of a failed roll, or replica 2 of a former singleton. They have served until now."""
+        if self.service.replicas and not (self.is_scaled or self.host.only_reports):
+            self.stop([one for one in self.host.units.alive_of(self.service) if one > self.service.replicas])
 
     def take_requests(self) -> list[int]:
         """Undo the drain of an interrupted or failed roll, and return the replicas that had it."""
@@ -146,7 +168,7 @@ class Steps:
         self.pull()
         self.replace(is_old)
         self.stand_by()
-        self.stop_leftover()
         # When a replica fails during a roll, systemd starts it again, perhaps already with the new files. Then it is
         # not older than they are, so the next roll does not replace it. But the failed roll has left it drained.
         self.wait(self.take_requests(), is_patient=False)
+        self.stop_leftover()
