@@ -167,6 +167,22 @@ def _restart(inventory: str, service: str) -> None:
     daily.restart(inventory, service or ",".join(application.services(inventory)))
 
 
+@COMMANDS.command("stop", params=[_SERVICES, INVENTORY])
+def _stop(inventory: str, service: str) -> None:
+    """Stop a service and its schedules, until it is started or deployed. Its data stays."""
+    from freehold.operations.deploys import daily
+
+    daily.stop(inventory, service or ",".join(application.services(inventory)))
+
+
+@COMMANDS.command("start", params=[_SERVICES, INVENTORY])
+def _start(inventory: str, service: str) -> None:
+    """Start a service that was stopped."""
+    from freehold.operations.deploys import daily
+
+    daily.start(inventory, service or ",".join(application.services(inventory)))
+
+
 @COMMANDS.command(
     "scale",
     params=[

@@ -111,7 +111,7 @@ def run(inventory: str, change: Change, lock: Path, address: str) -> Broken:
         wish = _wish(change, running)
         releases.release(inventory, wish, host="" if playbook else found.host, address=address)
     # The release has seen them run.
-    return Broken({name: reason for name, reason in broken.reasons.items() if name not in names})
+    return broken.without(names)
 
 
 def _running(inventory: str, names: Sequence[str]) -> list[str]:

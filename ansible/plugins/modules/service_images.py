@@ -69,6 +69,7 @@ away:
   description: Dead hosts, whose replicas the other hosts run.
   type: list
   returned: for C(read)
+stopped: {description: Services that an operator has stopped., type: list, returned: for C(read)}
 histories:
   description: Changes of each service by name, the oldest first, each with C(image), C(before), C(at) and C(by).
   type: dict

@@ -6,6 +6,7 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Container, Mapping
 from contextlib import AbstractContextManager, ExitStack, nullcontext, suppress
+from dataclasses import replace
 from itertools import product
 from typing import Any
 
@@ -13,6 +14,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.etcd import UnreachableError
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.processes import FailedError
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.releases.board import Board
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services import stopped
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.host import (
     PROGRAMS,
     SINGLETONS,
@@ -45,6 +47,7 @@ description:
     replica on the host, the host first tells the edges to use other hosts, then finishes its requests. Replicas that an
     interrupted roll left drained take requests again. The new replica of a web singleton starts next to the old one.
   - C(scaled) starts missing replicas of these services and stops surplus ones. It does not touch other services.
+  - A service that is stopped in the record gets no replicas. With C(tolerant), it is returned in C(broken).
   - C(prepared) runs the one-off containers.
   - C(pulled) pulls the images.
   - C(ready) changes nothing, and waits until the replicas are ready.
@@ -155,11 +158,14 @@ class Host:
             self._each(self._scale)
         elif state == "ready":
             self._each(self._wait, is_locked=False)
+            self._name_stopped()
         else:
+            self._follow_stops()
             self._run()
             if state == "running":
                 self._keep_timers()
                 self._notice_releases()
+                self._name_stopped()
 
     def _each(
         self, *steps: Callable[[Steps], object], of: Container[str] | None = None, is_locked: bool = True
@@ -176,6 +182,18 @@ class Host:
     def _alone(self, name: str) -> AbstractContextManager[None]:
         return alone(name, self._platform["lock_seconds"])
 
+    def _follow_stops(self) -> None:
+        """Apply the record of stopped services, which a new host has not seen. A release may be starting one."""
+        with suppress(UnreachableError):
+            view, stops = (board := Board(self._platform["record"])).view(), board.stops()
+            due = [name for name in {*stops, *stopped.names()} if not view.order(name)]
+            self._each(lambda one: one.set_stopped(is_stopped=one.service.name in stops), of=due)
+
+    def _name_stopped(self) -> None:
+        names = {one.service.name for one in self._all}.difference(self._params["deploying"])
+        for name in names.intersection(stopped.names()) if self._params["tolerant"] else ():
+            self.broken.setdefault(name, f"{name} is stopped. To start it: freehold start {name}")
+
     def _wait(self, one: Steps) -> None:
         started = self._units.started()
         # The number of the others follows the load, and can have changed since the record was read.
@@ -183,7 +201,7 @@ class Host:
         one.wait(replicas, is_patient=not self._params["tolerant"])
 
     def _scale(self, one: Steps) -> None:
-        what = difference(self._units, one.service)
+        what = difference(self._units, replace(one.service, replicas=len(one.numbers())))
         changes = {"started": list(map(one.service.unit, what.missing)), "stopped": what.surplus}
         done = [f"{verb} {', '.join(units)}" for verb, units in changes.items() if units]
         if done and self._do("; ".join(done)):

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from freehold import files
+from freehold.controller import playbooks
 from freehold.errors import UserError
 
 
@@ -18,6 +19,8 @@ class Broken:
 
     reasons: dict[str, str] = field(default_factory=dict)
     unprepared: set[str] = field(default_factory=set)
+    # Those that an operator has stopped.
+    stopped: set[str] = field(default_factory=set)
 
     @contextmanager
     def noted(self) -> Iterator[dict[str, str]]:
@@ -28,9 +31,22 @@ class Broken:
                 report = files.read_json(file)
                 self.reasons |= report["broken"]
                 self.unprepared.update(report["unprepared"])
+                self.stopped.update(report["stopped"])
+
+    def without(self, names: Container[str]) -> Broken:
+        """Return the other services."""
+        return replace(self, reasons={name: reason for name, reason in self.reasons.items() if name not in names})
 
     def report(self) -> None:
         """Raise UserError if a service has failed."""
         if self.reasons:
-            end = f"Everything else is done, but these services have failed: {', '.join(sorted(self.reasons))}."
+            how = "are stopped" if self.stopped.issuperset(self.reasons) else "have failed"
+            end = f"Everything else is done, but these services {how}: {', '.join(sorted(self.reasons))}."
             raise UserError("\n\n".join([*dict.fromkeys(self.reasons.values()), end]))
+
+
+def play(inventory: str, playbook: str, **variables: object) -> None:
+    """Run a playbook as a step of a longer operation. A broken service ends that, but a stopped one does not."""
+    with (broken := Broken()).noted() as report:
+        playbooks.play(inventory, playbook, variables=variables | report)
+    broken.without(broken.stopped).report()

@@ -1,4 +1,4 @@
-"""`rollback`, `restart` and `scale`, for a service or for all services of a Compose project."""
+"""`rollback`, `restart`, `stop`, `start` and `scale`, for a service or for all services of a Compose project."""
 
 from __future__ import annotations
 
@@ -36,13 +36,29 @@ def rollback(inventory: str, given: str) -> None:
     print("Its settings and its data have not changed.")
 
 
-def restart(inventory: str, given: str) -> None:
-    """Replace the replicas of these services as a deploy does. Jobs do not run."""
+def _release_again(inventory: str, given: str, **wish: bool) -> str:
+    """Release the images that these services have, without migrations and jobs. Return the names of the services."""
     if not (services := [one for one in _named(inventory, given) if not one.is_job]):
         raise UserError(f"{given} is a job, which has no replicas. Use `{hint('run', service=given)}`.")
-    wish = {"stages": [{one.name: "" for one in services}], "prepared": True, "restarts": True}
-    releases.release(inventory, wish, address=_address(services))
-    print(f"Restarted {', '.join(one.name for one in services)}.")
+    stages = [{one.name: "" for one in services}]
+    releases.release(inventory, {"stages": stages, "prepared": True, **wish}, address=_address(services))
+    return ", ".join(one.name for one in services)
+
+
+def restart(inventory: str, given: str) -> None:
+    """Replace the replicas of these services as a deploy does."""
+    print(f"Restarted {_release_again(inventory, given, restarts=True)}.")
+
+
+def stop(inventory: str, given: str) -> None:
+    """Stop the replicas and schedules of these services, until `start` or their next deploy."""
+    names = _release_again(inventory, given, stops=True)
+    print(f"Stopped {names}. The data stays. Next: {hint('start', service=given, inventory=inventory)}")
+
+
+def start(inventory: str, given: str) -> None:
+    """Start the replicas of these services that do not run."""
+    print(f"Started {_release_again(inventory, given)}.")
 
 
 def scale(inventory: str, service: str, replicas: int) -> None:

@@ -10,7 +10,7 @@ from freehold.controller import playbooks
 from freehold.controller.hints import hint
 from freehold.controller.progress import console, phase
 from freehold.errors import NoAnswerError, UserError
-from freehold.operations.deploys.broken import Broken
+from freehold.operations.deploys.broken import Broken, play
 
 # etcd waits for a second round while Patroni is updated.
 ROUNDS = 2
@@ -62,7 +62,7 @@ def _show(plans: Plans) -> bool:
 
 def restart(inventory: str, *, downtime: bool) -> None:
     """Restart the platform on one host at a time, and install nothing."""
-    playbooks.play(inventory, "update", variables={"request": "restart", "install": False, "downtime": downtime})
+    play(inventory, "update", request="restart", install=False, downtime=downtime)
 
 
 def update(inventory: str, wishes: Wishes, *, check: bool) -> None:

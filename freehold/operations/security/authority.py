@@ -7,6 +7,7 @@ from freehold.controller import playbooks
 from freehold.controller.hints import hint
 from freehold.controller.progress import console
 from freehold.errors import UserError
+from freehold.operations.deploys import broken
 from freehold.operations.deploys import changed_images
 from freehold.operations.platform import update
 
@@ -40,7 +41,7 @@ def replace(inventory: str, *, pause: bool, downtime: bool) -> None:
             return
         console.print(f"Step {number} of {len(names)}: {STEPS[step]}.")
         playbooks.play(inventory, "replace_ca", variables={"step": step})
-        playbooks.play(inventory, "site")
+        broken.play(inventory, "site")
         # Components load a new certificate while they run, but most read the authorities only at their start.
         if step != "sign":
             update.restart(inventory, downtime=downtime)

@@ -18,6 +18,7 @@ from freehold.controller.progress import console
 from freehold.controller.vault import Vault
 from freehold.errors import UserError
 from freehold.locks import locked
+from freehold.operations.deploys import broken
 from freehold.operations.backup import backups, recovery_sheet
 from freehold.operations.backup.recovery_sheet import Sheet
 from freehold.operations.deploys import changed_images
@@ -186,7 +187,7 @@ def _begin(inventory: str, state: Path, code: str) -> None:
     if PASSPHRASE in plan and (sheet := _next_sheet(inventory, state / NEXT, plan[PASSPHRASE]["new"], code)):
         plan[PASSPHRASE]["new"] = sheet.passphrase
     # Hosts must have the old secrets of the vault, and all must answer.
-    playbooks.play(inventory, "site")
+    broken.play(inventory, "site")
     if (now := Vault(inventory)).values != vault.values:
         raise UserError(f"{paths.short(vault.file)} was changed meanwhile. No secret is replaced yet: start again.")
     now.change(changes(next(iter(STEPS)), now.values, plan) | _new_keys())
@@ -214,7 +215,7 @@ def _steps(inventory: str, state: Path, code: str, *, downtime: bool) -> Vault:
             raise UserError(f"{VARIABLE} in {paths.short(vault.file)} must have a step: {', '.join(steps)}.")
         number = steps.index(rotation["step"]) + 1
         console.print(f"Step {number} of {len(steps)}: {STEPS[rotation['step']]}.")
-        playbooks.play(inventory, "site")
+        broken.play(inventory, "site")
         if was_interrupted:
             # The interrupted run may have written files that no part has loaded, and this run found them unchanged.
             update.restart(inventory, downtime=downtime)

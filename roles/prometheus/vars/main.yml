@@ -64,8 +64,7 @@ __prometheus_jobs:
     keep: registry_http_requests_total
   # The scaling policies use these, so they are scraped every two seconds.
   - name: replicas
-    groups: >-
-      {{ (__prometheus_moving + topology_services | selectattr('schedules')) | map(attribute='hosts') | unique }}
+    groups: "{{ topology_services | map(attribute='hosts') | unique }}"
     path: /replicas
     interval: "{{ __prometheus_scaling_interval }}"
     keep: freehold_.+

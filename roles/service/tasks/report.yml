@@ -1,7 +1,9 @@
 ---
 - name: Give the command the services that are broken
   ansible.builtin.copy:
-    content: "{{ {'broken': __service_broken, 'unprepared': __service_unprepared} | to_json }}"
+    content: >-
+      {{ {'broken': __service_broken, 'unprepared': __service_unprepared, 'stopped': __service_recorded.stopped}
+         | to_json }}
     dest: "{{ service_report }}"
     mode: "0600"
   vars: {ansible_become: false, ansible_python_interpreter: "{{ ansible_playbook_python }}"}

@@ -29,6 +29,18 @@ tests:
               dashboard: "/d/freehold-edge?var-host=edge1"
               runbook: "docs/runbooks/HaproxyBackendDown.md"
               summary: "HAProxy on edge1 sees 0 healthy hosts for the backend orders-api."
+  - name: "A service that an operator has stopped raises no alert"
+    interval: 15s
+    input_series:
+      - series: 'haproxy_server_status{instance="edge1", job="haproxy", proxy="shop_2000_1", server="app1", state="UP", zone="a"}'
+        values: '0x100'
+      - series: 'haproxy_server_status{instance="edge1", job="haproxy", proxy="shop_2000_1", server="app1", state="DOWN", zone="a"}'
+        values: '1x100'
+      - series: 'freehold_service_stopped{instance="app1", job="replicas", service="shop", zone="a"}'
+        values: '1x100'
+    alert_rule_test:
+      - {eval_time: 5m, alertname: HaproxyBackendDown, exp_alerts: []}
+      - {eval_time: 5m, alertname: HaproxyServerDown, exp_alerts: []}
   - name: "HaproxyBackendDown: not yet"
     interval: 15s
     input_series:

@@ -10,8 +10,9 @@ groups:
 
       - alert: HaproxyBackendDown
         expr: >-
-          max by (instance, zone, proxy) (haproxy_server_status{job="haproxy", state="UP", server!~".+-unasked|local"})
-          == 0
+          max by (instance, zone, proxy) (
+          label_replace(haproxy_server_status{job="haproxy", state="UP", server!~".+-unasked|local"},
+          "service", "$1", "proxy", "([^_]+)_.+") unless on (service) freehold_service_stopped) == 0
         for: 15s
         labels: {severity: critical}
         annotations:
@@ -27,7 +28,8 @@ groups:
           label_replace(count by (server) (
           label_replace(haproxy_server_status{job="haproxy", state="DOWN", server!~".+-unasked|local"} == 1,
           "service", "$1", "proxy", "([^_]+)_([0-9].+|tcp)")
-          unless on (service, server) label_replace(freehold_replicas_wanted == 0, "server", "$1", "instance", "(.+)")),
+          unless on (service, server) label_replace(freehold_replicas_wanted == 0, "server", "$1", "instance", "(.+)")
+          unless on (service) freehold_service_stopped),
           "instance", "$1", "server", "(.+)")
         # HAProxy notices a dead host earlier than Prometheus, but HostDown must fire first to silence this alert. That
         # can take 70 s: a scrape (15 s) that ends in a timeout (10 s), an evaluation (15 s) and the 30 s of HostDown.

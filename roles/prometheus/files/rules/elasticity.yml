@@ -27,6 +27,7 @@ groups:
         expr: >-
           max by (service) (freehold_replicas_recorded or freehold_singleton) - on (service)
           (sum by (service) (freehold_replicas_ready) or 0 * max by (service) (freehold_replicas_recorded)) > 0
+          unless on (service) freehold_service_stopped
         for: 3m
         labels: {severity: warning}
         annotations:

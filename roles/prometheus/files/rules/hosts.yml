@@ -37,7 +37,7 @@ groups:
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts?var-host={{ $labels.instance }}"
           runbook: docs/runbooks/HostDown.md
       - alert: TargetDown
-        expr: up == 0
+        expr: up == 0 unless on (service) freehold_service_stopped
         # Longer than HostDown, which silences this alert: when a host dies, Prometheus notices one target before the
         # others.
         for: 1m

@@ -24,6 +24,7 @@ from typing import Any, TypeVar
 
 from ..etcd import UnreachableError
 from ..processes import FailedError, exit_on
+from ..services.stopped import is_stopped
 from ..waiting import retried, wait_while
 from .container import ON_EVENT, Container
 from .record import BEAT_SECONDS, INTERRUPTED, RUNNING, SILENCE_SECONDS, WORKED, Run, Runs
@@ -145,7 +146,9 @@ def due(service: str, name: str) -> int:
     """Run a schedule for its timer. A failed command is no fault of this host, and only shows in the record."""
     # Not TRIGGER_TIMER_REALTIME_USEC: systemd 257 repeats its first value until the next reload.
     schedule, minute = Schedule(service, name), int(time.time()) // 60 * 60
-    if schedule.is_due(minute):
+    if is_stopped(service):
+        _say(f"{service}/{name} does not start, because {service} is stopped.")
+    elif schedule.is_due(minute):
         schedule.run(minute)
     else:
         _say(f"{service}/{name} does not start, because this minute is not one of its times.")

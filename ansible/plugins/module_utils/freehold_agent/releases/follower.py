@@ -178,7 +178,7 @@ class Follower:
 
     def _follow(self, name: str, local: Local) -> None:
         if local.is_known and (image := self._board.image(name)):
-            local.follow(image)
+            local.follow(image, is_stopped=name in self._board.stops())
         self._log(name, local)
 
     @contextmanager

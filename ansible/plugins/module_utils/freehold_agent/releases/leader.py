@@ -45,7 +45,7 @@ class Wish:
     The `stages` follow each other, and each has an image by service. For an empty one, the service keeps its image.
     `started` has the images of new services that a playbook has started. `prepared` means that the migrations have run.
     `declared` has the inventory's `image` by service. With `hosts`, all other hosts stay as they are.
-    `applied` has checksums for APPLIED.
+    `applied` has checksums for APPLIED. With `stops`, the services stop instead, until their next release.
     """
 
     by: str
@@ -53,6 +53,7 @@ class Wish:
     started: dict[str, str] = field(default_factory=dict)
     prepared: bool = False
     restarts: bool = False
+    stops: bool = False
     declared: dict[str, str] = field(default_factory=dict)
     hosts: list[str] = field(default_factory=list)
     applied: dict[str, str] = field(default_factory=dict)
@@ -74,6 +75,8 @@ class Leader:
             raise FailedError(f"The hosts do not have {', '.join(unknown)} yet. Run `freehold converge` first.")
         try:
             self._begin()
+            if self._wish.stops:
+                return self._stop()
             self._release()
         except (FailedError, UnreachableError) as error:
             raise FailedError(f"{error}\n{self._go_back()}".strip()) from None
@@ -137,8 +140,19 @@ class Leader:
         self._require(WATCH, everything)
         locks = {PREFIX + ORDERS + name: self._view().entries.get(ORDERS + name, ("", "-1"))[1] for name in everything}
         self._has_changed |= self._board.write_together(self._images, wish.declared, wish.by, locks)
+        for name in self._board.stops().keys() & everything:
+            self._board.note_started(name)
+            self._has_changed = True
         with suppress(UnreachableError):  # the next deploy then applies everything
             self._board.write_all({APPLIED + project: checksum for project, checksum in wish.applied.items()})
+
+    def _stop(self) -> bool:
+        running = sorted(self._images.keys() - self._board.stops().keys())
+        self._board.note_stopped(running, self._wish.by)
+        self._say("step", f"stop {', '.join(self._images)}")
+        if late := self._leave_to_record():
+            self._say("note", f"{', '.join(late)} has not stopped it yet, and keeps trying")
+        return bool(running)
 
     def _require(self, step: str, names: Iterable[str]) -> None:
         if failures := self._order(step, names):
@@ -190,21 +204,26 @@ class Leader:
 
     def _go_back(self) -> str:
         """End the orders, wait for the hosts, and return what they have done."""
-        lease, self._lease = self._lease, ""
-        end = time.monotonic() + int(self._config["lock_seconds"])
         try:
-            self._board.revoke(lease)
-            if not (recorded := [name for name in self._hosts if self._board.image(name)]):
-                return ""
-            self._say("step", "go back")
-            while True:
-                view = self._view()
-                pairs = ((name, host) for name in recorded for host in self._hosts[name] if not view.order(name))
-                late = {host for name, host in pairs if view.has(f"{DUE}{name}/{host}") and view.has(PRESENT + host)}
-                if not late:
-                    return "All hosts have the previous image again."
-                if time.monotonic() > end:
-                    return f"{', '.join(sorted(late))} has not gone back to the previous image yet, and keeps trying."
-                time.sleep(PAUSE_SECONDS)
+            if has_run := any(map(self._board.image, self._hosts)):
+                self._say("step", "go back")
+            if late := self._leave_to_record():
+                return f"{', '.join(late)} has not gone back to the previous image yet, and keeps trying."
         except UnreachableError:
             return "The hosts go back to the previous image when etcd answers."
+        return "All hosts have the previous image again." * has_run
+
+    def _leave_to_record(self) -> list[str]:
+        """End the orders, and wait until the hosts have followed the record. Return those that are late."""
+        lease, self._lease = self._lease, ""
+        end = time.monotonic() + int(self._config["lock_seconds"])
+        if lease:
+            self._board.revoke(lease)
+        recorded = [name for name in self._hosts if self._board.image(name)]
+        while True:
+            view = self._view()
+            pairs = ((name, host) for name in recorded for host in self._hosts[name] if not view.order(name))
+            late = {host for name, host in pairs if view.has(f"{DUE}{name}/{host}") and view.has(PRESENT + host)}
+            if not late or time.monotonic() > end:
+                return sorted(late)
+            time.sleep(PAUSE_SECONDS)

@@ -95,7 +95,13 @@ class Local:
             files_at = steps.service.changed_at()
             if image_files.for_all(self._name, image):
                 self._switched_at, self._files_at = time.time(), files_at
-            steps.roll((lambda _: True) if restarts else None)
+            if steps.set_stopped(is_stopped=False):
+                # A later step waits for them, because they may need another service of this release.
+                steps.start({})
+                steps.stand_by()
+                steps.take_requests()
+            else:
+                steps.roll((lambda _: True) if restarts else None)
 
     def await_ready(self, image: str) -> None:
         """Wait for the replicas, also for those that a playbook has started."""
@@ -117,12 +123,15 @@ class Local:
                     del young[unit]
             time.sleep(PAUSE_SECONDS * bool(young))
 
-    def follow(self, image: str) -> None:
-        """Bring the service to the recorded image. Raise FailedError only if this host does not have it afterwards."""
+    def follow(self, image: str, *, is_stopped: bool) -> None:
+        """Bring the service to the record. Raise FailedError only if this host does not have the image afterwards."""
         steps, since = self._steps(image), self._switched_at
+        if is_stopped:  # also if no registry answers
+            with self._alone():
+                steps.set_stopped(is_stopped=True)
         steps.pull()
         with self._alone():
-            was_interrupted = self._unfinished.exists()
+            was_interrupted = steps.set_stopped(is_stopped=is_stopped) or self._unfinished.exists()
             if not self.has_image(image):
                 self._unfinished.touch()
             if image_files.for_all(self._name, image) or was_interrupted:

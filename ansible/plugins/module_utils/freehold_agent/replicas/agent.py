@@ -29,7 +29,7 @@ from .. import files, metrics
 from ..etcd import UnreachableError
 from ..jobs.record import Runs
 from ..processes import FailedError
-from ..services import listening
+from ..services import listening, stopped
 from ..services.host import (
     LOCK_SECONDS,
     REMEMBERED,
@@ -76,7 +76,7 @@ class Agent:
             name=name,
             kind=entry["kind"],
             network=entry["network"],
-            replicas=wanted(entry, self.host, self.spread),
+            replicas=0 if stopped.is_stopped(name) else wanted(entry, self.host, self.spread),
             port=entry["port"],
             health=entry["health"],
             drain_seconds=entry["drain_seconds"],
@@ -105,7 +105,7 @@ class Agent:
             try:
                 if not service.is_singleton and difference(self.units, service):
                     with alone(name, self.config.get("lock_seconds", LOCK_SECONDS)):
-                        self._settle(service)
+                        self._settle(self.service(name))
             except FailedError as error:
                 self.failures[name] += 1
                 LOGGER.error("%s: %s", name, error)
@@ -139,6 +139,8 @@ class Agent:
             for schedule in (one["name"] for one in schedules):
                 has_failed = f"{name}/{schedule}" in self.failed_runs
                 yield f'freehold_schedule_failed{{service="{name}",schedule="{schedule}"}} {has_failed:d}'
+        for name in stopped.names():
+            yield f'freehold_service_stopped{{service="{name}"}} 1'
         for name in self.entries:
             service = self.service(name)
             yield f'freehold_replicas_wanted{{service="{name}"}} {service.replicas}'

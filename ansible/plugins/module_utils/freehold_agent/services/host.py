@@ -19,6 +19,7 @@ from typing import Any
 from ..haproxy import Haproxy
 from ..processes import FailedError, run, succeeds
 from ..waiting import retried, wait_while
+from . import stopped
 from .exits import last_words
 
 QUADLETS = "/etc/containers/systemd/freehold"
@@ -50,7 +51,7 @@ PASSED = ("L4OK", "L7OK")
 
 def remembered_spread() -> dict[str, Any]:
     """Return the result of Record.spread when this host last read it; without entries if it never did."""
-    known: dict[str, Any] = {"replicas": {}, "away": []}
+    known: dict[str, Any] = {"replicas": {}, "away": [], "stopped": []}
     # A power cut can leave the file empty.
     with suppress(FileNotFoundError, ValueError), open(REMEMBERED, encoding="utf-8") as file:
         known |= json.load(file)
@@ -257,6 +258,7 @@ class Units:
         if os.path.exists(f"{NETWORKS}/svc-{name}.json"):
             run("podman", "network", "rm", "--force", f"svc-{name}")
         self.stand_down(name)
+        stopped.allow(name)
         if os.path.exists(f"{HOME}/{name}"):
             shutil.rmtree(f"{HOME}/{name}")
 

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from datetime import UTC, datetime
 from typing import Any
 
-from ..etcd import Etcd
+from ..etcd import Etcd, encode
 from ..processes import FailedError
 
 PREFIX = "/freehold/services/"
@@ -15,6 +15,7 @@ SINGLETONS = "/freehold/singletons/"
 SCALINGS = "/freehold/scaling/"
 SCALING = f"{SCALINGS}replicas/"
 HOSTS = f"{SCALINGS}hosts/"
+STOPPED = f"{SCALINGS}stopped/"
 AWAY = f"{SCALINGS}away"
 DECLARED = "declared"
 
@@ -77,11 +78,25 @@ class Record(Etcd):
         self.put(_change(service, image, "", by), {f"{PREFIX}{service}/image": "0"})
 
     def spread(self) -> dict[str, Any]:
-        """Return the recorded `replicas` of each service on all hosts together, and the dead hosts (`away`)."""
+        """Return each service's `replicas` on all hosts together, the dead hosts (`away`) and the `stopped` services."""
         found = self.below(SCALINGS)
         counts = {key.removeprefix(SCALING): value for key, value in found.items() if key.startswith(SCALING)}
         replicas = {name: json.loads(entry)["replicas"] for name, entry in counts.items()}
-        return {"replicas": replicas, "away": json.loads(found.get(AWAY, "[]"))}
+        stopped = sorted(key.removeprefix(STOPPED) for key in found if key.startswith(STOPPED))
+        return {"replicas": replicas, "away": json.loads(found.get(AWAY, "[]")), "stopped": stopped}
+
+    def stops(self) -> dict[str, dict[str, str]]:
+        """Return the services that operators have stopped, each with `at` (UTC) and `by`."""
+        return {key.removeprefix(STOPPED): json.loads(value) for key, value in self.below(STOPPED).items()}
+
+    def note_stopped(self, names: Iterable[str], by: str) -> None:
+        """Record that services must not run."""
+        entry = json.dumps({"at": datetime.now(UTC).isoformat(timespec="milliseconds"), "by": by})
+        self.put({STOPPED + name: entry for name in names})
+
+    def note_started(self, name: str) -> None:
+        """Undo `note_stopped`."""
+        self.call("/v3/kv/deleterange", {"key": encode(STOPPED + name)})
 
     def note_away(self, hosts: list[str]) -> None:
         """Record which hosts are dead, so that the other hosts run their replicas."""

@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
 from ..processes import FailedError
+from . import stopped
 from .host import (
     MAX_REPLICAS,
     STEADY_SECONDS,
@@ -51,6 +52,8 @@ class Steps:
 
     def numbers(self) -> list[int]:
         """Return the replicas that this host should run."""
+        if stopped.is_stopped(self.service.name):
+            return []
         if self.service.is_singleton:
             return (self.host.units.alive_of(self.service) or [1]) if self.service.has_lock else []
         return list(range(1, self.service.replicas + 1))
@@ -128,22 +131,32 @@ class Steps:
             return
         self.pull()
         roll = Roll(host.units, host.proxy, service, host.ready_seconds, host.announce_seconds)
+        running = [replica for replica in old if since[replica] is not None]
         if service.is_singleton and service.is_web:
             roll.next_to(old)
             return
-        running = [replica for replica in old if since[replica] is not None]
         if spare := self.stand_ins and self.spare_numbers()[: min(self.stand_ins, len(running))]:
             roll.with_stand_ins(sorted(old, key=running.__contains__), spare)
             return
         if service.is_singleton:  # it can have had more replicas until now
             self.stop(old[1:])
             old = old[:1]
-        roll.in_place(old, is_last=len(self.start_times(started)) <= 1)
+        roll.in_place(old, is_last=len(self.start_times(started)) == 1)
 
     def stop(self, replicas: list[int]) -> None:
         """Stop replicas, each after its last request."""
         if (units := list(map(self.service.unit, replicas))) and self.host.do(f"stopped {', '.join(units)}"):
             stop_after_last_request(self.host.units, self.host.proxy, [self.service], units)
+
+    def set_stopped(self, *, is_stopped: bool) -> bool:
+        """Stop all replicas and keep them from starting, or allow them again. Return whether that was a change."""
+        name = self.service.name
+        is_change = is_stopped != stopped.is_stopped(name)
+        if is_change and self.host.do(f"{'stopped' if is_stopped else 'allowed'} {name}"):
+            (stopped.forbid if is_stopped else stopped.allow)(name)
+        if is_stopped:
+            self.stop(self.host.units.alive_of(self.service))
+        return is_change
 
     def stop_leftover(self) -> None:
         """Stop the stand-ins of a failed roll, or replica 2 of a former singleton. They have served until now."""

@@ -6,6 +6,7 @@ import glob
 from dataclasses import dataclass
 
 from ..services.host import STEADY_SECONDS, Service, is_changing
+from ..services.stopped import is_stopped
 
 STUCK_SECONDS = 60
 
@@ -24,6 +25,6 @@ class Progress:
         containers = frozenset(one for folder in folders for one in glob.glob(f"{folder}/libpod-payload-*"))
         if not containers & self.containers:
             self.containers, self.seen_at = containers, now
-        if now >= self.seen_at + STEADY_SECONDS or is_changing(service.name):
+        if now >= self.seen_at + STEADY_SECONDS or is_changing(service.name) or is_stopped(service.name):
             self.steady_at = now
         return now >= self.steady_at + STUCK_SECONDS
