@@ -2,6 +2,7 @@
 # Configures every host of the inventory. Run it after you change the inventory or a role, after you replace a host, or
 # with --check to see what would change. A second run changes nothing. Requests are served all the time: quorum services
 # that need a restart restart one host at a time, each back in its cluster before the next.
+# `freehold deploy` skips the tags that its changes do not affect (freehold/model/effects.py).
 # `freehold recover` sets `recover`, so that empty hosts get their data from the off-site storage of the backups.
 - name: Wait for other operators
   import_playbook: turn.yml
@@ -42,14 +43,15 @@
         tasks_from: volumes
       when: fleet_provider | default('') == 'aws' and fleet_volumes | default([]) | length > 0
   roles:
-    - role: base
-    - role: pki
-    - role: firewall
-    - role: node_exporter
-    - role: syslog_ng
+    - {role: base, tags: [platform]}
+    - {role: pki, tags: [platform]}
+    - {role: firewall, tags: [firewall]}
+    - {role: node_exporter, tags: [platform]}
+    - {role: syslog_ng, tags: [platform]}
 
 - name: Configure etcd
   hosts: etcd
+  tags: [platform]
   <<: &play
     strategy: freehold.platform.freehold
     force_handlers: true
@@ -72,12 +74,14 @@
 
 - name: Configure the buckets
   hosts: postgres
+  tags: [buckets]
   <<: *play
   roles:
     - role: swift
 
 - name: Configure the backups
   hosts: [postgres, registry]
+  tags: [backup]
   <<: *play
   pre_tasks:
     # This role and the next would otherwise use a folder that does not have the data.
@@ -101,12 +105,14 @@
 # Before PostgreSQL, because it holds the logins during a switchover.
 - name: Configure the host proxy on the ops hosts
   hosts: [identity, registry, jaeger, loki, grafana, autoscaler]
+  tags: [host_proxy]
   <<: *play
   roles:
     - role: host_proxy
 
 - name: Configure PostgreSQL and PgBouncer
   hosts: postgres
+  tags: [postgres]
   <<: *play
   roles:
     - role: patroni
@@ -130,6 +136,7 @@
 # Keycloak finishes its start while the next plays run.
 - name: Configure Keycloak
   hosts: identity
+  tags: [logins]
   <<: *play
   roles:
     - role: keycloak
@@ -147,6 +154,7 @@
 
 - name: Configure OpenBao, one host at a time
   hosts: identity
+  tags: [encryption]
   <<: *play
   serial: 1
   tasks:
@@ -157,12 +165,14 @@
 
 - name: Configure Jaeger
   hosts: jaeger
+  tags: [platform]
   <<: *play
   roles:
     - role: jaeger
 
 - name: Configure VictoriaLogs
   hosts: loki
+  tags: [platform]
   <<: *play
   roles:
     - role: victorialogs
@@ -170,6 +180,7 @@
 
 - name: Configure Valkey
   hosts: valkey
+  tags: [valkey]
   <<: *play
   roles:
     - role: valkey
@@ -188,6 +199,7 @@
 
 - name: Configure RabbitMQ
   hosts: rabbitmq
+  tags: [rabbitmq]
   <<: *play
   roles:
     - role: rabbitmq
@@ -206,6 +218,7 @@
 
 - name: Configure the image registry
   hosts: registry
+  tags: [platform]
   <<: *play
   roles:
     - role: registry
@@ -221,6 +234,7 @@
 
 - name: Configure users and clients in Keycloak
   hosts: identity
+  tags: [logins]
   <<: *play
   tasks:
     - name: Configure the realm
@@ -230,12 +244,14 @@
 
 - name: Configure Podman
   hosts: app
+  tags: [podman]
   <<: *play
   roles:
     - role: podman
 
 - name: Configure the host proxy on the remaining app hosts
   hosts: [app, "!identity", "!registry", "!jaeger", "!loki", "!grafana", "!autoscaler"]
+  tags: [host_proxy]
   <<: *play
   roles:
     - role: host_proxy
@@ -260,6 +276,7 @@
 
 - name: Configure HAProxy and keepalived on the edge hosts
   hosts: edge
+  tags: [edge]
   <<: *play
   pre_tasks:
     - name: Run the optional components that the inventory uses, or has used
@@ -277,7 +294,7 @@
           edge_bgp: "{{ topology_bgp_address | length > 0 }}"
   roles:
     - role: haproxy
-    - role: keepalived
+    - {role: keepalived, tags: [platform]}
 
 - name: Stop the WAF if no service has one any more
   hosts: "{{ groups['unused_waf'] | default('!all') }}"
@@ -299,30 +316,35 @@
 
 - name: Configure Alertmanager
   hosts: alertmanager
+  tags: [platform]
   <<: *play
   roles:
     - role: alertmanager
 
 - name: Configure Prometheus
   hosts: prometheus
+  tags: [prometheus]
   <<: *play
   roles:
     - role: prometheus
 
 - name: Configure the autoscaler
   hosts: autoscaler
+  tags: [autoscaler]
   <<: *play
   roles:
     - role: autoscaler
 
 - name: Configure Grafana
   hosts: grafana
+  tags: [platform]
   <<: *play
   roles:
     - role: grafana
 
 - name: Start the backups
   hosts: [postgres, registry]
+  tags: [backup]
   <<: *play
   tasks:
     - name: Prepare the places and start the timers

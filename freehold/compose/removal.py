@@ -50,7 +50,7 @@ def remove(inventory: str, project: str, *, delete_data: bool, confirm: str) -> 
         # The file stays as it was if another service still calls one of these.
         with record.changed(file, project, [], {}, owner):
             playbooks.play(inventory, "validate")
-        converge.converge(inventory)
+        broken = converge.apply(inventory)
         if delete_data:
             _delete(inventory, unused, confirm)
     print(f"{project} does not run. Commit {paths.short(file)}.")
@@ -59,6 +59,7 @@ def remove(inventory: str, project: str, *, delete_data: bool, confirm: str) -> 
     elif unused:
         print("Its data stays, and its next deploy gets it back. To delete it:")
         print(f"    {hint('remove', service=project, project=True, delete_data=True, inventory=inventory)}")
+    broken.report()
 
 
 def _unrecorded(project: str, entries: Sequence[Mapping[str, Any]], projects: set[str]) -> record.Owner:

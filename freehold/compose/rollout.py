@@ -4,34 +4,26 @@ from __future__ import annotations
 
 import hashlib
 import json
-from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
 from freehold.compose import record, validation
 from freehold.compose.inventory import Inventory
 from freehold.compose.plan import Plan
-from freehold.controller import playbooks
+from freehold.controller import converged, playbooks
 from freehold.controller.hints import hint
 from freehold.controller.progress import CommandError, notes
 from freehold.errors import UserError
 from freehold.locks import locked
+from freehold.model import effects
 from freehold.operations.deploys import changed_images, releases
 from freehold.operations.deploys.broken import Broken
 from freehold.operations.services import service_secrets
 from freehold.service_data import secret_versions
 
 IMAGE = frozenset({"image", "archive"})
-# Only the role `service` reads these keys.
-INSIDE = frozenset(
-    {
-        *("settings", "files", "command", "entrypoint", "pre_deploy", "user", "working_dir", "init", "read_only"),
-        *("cap_add", "cap_drop", "shm_mb", "extra_hosts", "stop_signal", "writable"),
-    }
-)
-ENTRIES, SITE = "entries", "site"
 Entries = Sequence[Mapping[str, Any]]
 Secrets = Mapping[str, Mapping[str, str]]
 
@@ -82,12 +74,42 @@ class Change:
         """Whether the inventory already has all else."""
         return self.before == self.after
 
-    def playbook(self, applied: str) -> str:
-        """Return the playbook that must run before the release, if any. `applied` is the checksum on the hosts."""
-        now, then = (_without(entries, IMAGE | INSIDE) for entries in (self.entries, self.plan.previous))
-        if applied != self.before or now != then:
-            return SITE
-        return "" if self.is_only_images else ENTRIES
+    def parts(self, applied: str, *, is_converged: bool) -> frozenset[str] | None:
+        """Return the parts of site.yml that must run before the release; None if it need not run at all.
+
+        `applied` is the checksum on the hosts. `is_converged` means that they have all the rest of the inventory.
+        """
+        if applied == self.before and self.is_only_images:
+            return None
+        # A project that was removed leaves its checksum behind.
+        if not is_converged or (self.plan.previous and applied != self.before):
+            return effects.PARTS
+        return effects.affected(*json.loads(json.dumps([self.plan.previous, self.entries])))
+
+
+@dataclass(frozen=True)
+class Run:
+    """A run of site.yml for some services. `parts` are enough while the inventory has the checksum `written`."""
+
+    inventory: str
+    services: Sequence[str]
+    parts: frozenset[str]
+    written: str
+
+    def apply(self, deploying: Sequence[str]) -> Broken:
+        """Run it. Services with a new image keep their replicas, because the old one may not know new settings."""
+        inventory, now = self.inventory, converged.checksum(self.inventory)
+        skipped = effects.PARTS - self.parts if now == self.written else frozenset()
+        others = [] if skipped else [name for name in changed_images.waiting(inventory) if name not in self.services]
+        if others:
+            command = hint("converge", inventory=inventory)
+            notes.print(f"`image` of {', '.join(others)} has changed too. Run: {command}")
+        converged.note(inventory, "")
+        with (broken := Broken()).noted() as report:
+            variables = {"service_deploying": [*deploying, *others], **report}
+            playbooks.play(inventory, "site", variables=variables, skipped_tags=skipped)
+        converged.note(inventory, "" if others else now)
+        return broken
 
 
 def run(inventory: str, change: Change, lock: Path, address: str) -> Broken:
@@ -96,28 +118,38 @@ def run(inventory: str, change: Change, lock: Path, address: str) -> Broken:
     If the release fails, the inventory, the vault and the hosts are as before. If its result is unknown, they stay.
     """
     plan, broken, found = change.plan, Broken(), releases.read(inventory)
-    playbook, names = change.playbook(found.applied.get(plan.project, "")), [one.name for one in plan.applications]
+    names, applied = [one.name for one in plan.applications], found.applied.get(plan.project, "")
     # Hosts of an earlier release of Freehold have no record to show.
-    running = [name for name in names if name in found.images] if found.host else _running(inventory, names)
+    known = found.images if found.host else _recorded(inventory)
+    running = [name for name in names if name in known]
     # The files are the same, but the hosts may lack them.
-    if playbook and change.is_only_images:
+    if change.is_only_images and applied != change.before:
         playbooks.play(inventory, "validate")
-    with _undone_on_failure(inventory, change, lock, playbook):
-        if playbook:
+    with locked(lock):
+        is_converged = bool(found.host) and converged.checksum(inventory) == converged.last(inventory)
+        parts, earlier = change.parts(applied, is_converged=is_converged), _write(inventory, change)
+        site = None if parts is None else Run(inventory, names, parts, converged.checksum(inventory))
+    try:
+        if site:
             with locked(lock):
-                _apply(inventory, playbook, names, running, broken)
+                broken = site.apply(running)
         if failed := broken.unprepared.intersection(names, broken.reasons):
             raise releases.RefusedError(broken.reasons[min(failed)])
-        wish = _wish(change, running)
-        releases.release(inventory, wish, host="" if playbook else found.host, address=address)
+        releases.release(inventory, _wish(change, running), host="" if site else found.host, address=address)
+    except (releases.RefusedError, CommandError) as error:
+        if site:  # the way back takes a while
+            notes.print(f"{error}\n")
+        with locked(lock):
+            _undo(inventory, change, earlier, site)
+        reason = "See the reason above." if site else f"\n{error}"
+        raise UserError(f"{plan.project} was not deployed, and the inventory is as before. {reason}") from None
     # The release has seen them run.
     return broken.without(names)
 
 
-def _running(inventory: str, names: Sequence[str]) -> list[str]:
+def _recorded(inventory: str) -> Mapping[str, str]:
     answers = playbooks.answers(inventory, "app", "history").values()
-    images: dict[str, str] = next((answer["images"] for answer in answers if "images" in answer), {})
-    return [name for name in names if name in images]
+    return next((answer["images"] for answer in answers if "images" in answer), {})
 
 
 def _wish(change: Change, running: Sequence[str]) -> dict[str, Any]:
@@ -132,38 +164,20 @@ def _wish(change: Change, running: Sequence[str]) -> dict[str, Any]:
     }
 
 
-def _apply(inventory: str, playbook: str, own: Sequence[str], deploying: Sequence[str], broken: Broken) -> None:
-    """Run a playbook. Services with a new image keep their replicas, because the old one may not know new settings."""
-    if others := [name for name in changed_images.waiting(inventory) if name not in own]:
-        notes.print(f"`image` of {', '.join(others)} has changed too. Run: {hint('converge', inventory=inventory)}")
-    with broken.noted() as variables:
-        playbooks.play(inventory, playbook, variables={"service_deploying": [*deploying, *others], **variables})
+def _undo(inventory: str, change: Change, secrets: dict[str, Any], site: Run | None) -> None:
+    """Put the entries and the secrets back. The project keeps its new stores, because its next deploy needs them."""
+    plan, is_converged = change.plan, converged.checksum(inventory) == converged.last(inventory)
+    names = {one.name: sorted(change.known.secrets_from_files.get(one.name, [])) for one in plan.applications}
+    with record.changed(record.file_of(inventory), plan.project, plan.previous, names):
+        service_secrets.put_back(inventory, secrets)
+    if site:
+        replace(site, written=converged.checksum(inventory) if is_converged else "").apply([])
 
 
-@contextmanager
-def _undone_on_failure(inventory: str, change: Change, lock: Path, playbook: str) -> Iterator[None]:
-    plan, file = change.plan, record.file_of(inventory)
-    with locked(lock):
-        earlier = _write(inventory, change, file)
-    try:
-        yield
-    except (releases.RefusedError, CommandError) as error:
-        if playbook:  # the way back takes a while
-            notes.print(f"{error}\n")
-        with locked(lock):
-            names = {one.name: sorted(change.known.secrets_from_files.get(one.name, [])) for one in plan.applications}
-            # The project keeps what it has got. Its new stores stay, and its next deploy needs them.
-            with record.changed(file, plan.project, plan.previous, names):
-                service_secrets.put_back(inventory, earlier)
-            if playbook:
-                _apply(inventory, playbook, list(names), [], Broken())
-        reason = "See the reason above." if playbook else f"\n{error}"
-        raise UserError(f"{plan.project} was not deployed, and the inventory is as before. {reason}") from None
-
-
-def _write(inventory: str, change: Change, file: Path) -> dict[str, Any]:
+def _write(inventory: str, change: Change) -> dict[str, Any]:
     """Write the entries and the secrets, and return what the vault had for the services whose secrets have changed."""
-    plan, is_validated = change.plan, record.read(file) == change.known.projects
+    plan, file = change.plan, record.file_of(inventory)
+    is_validated = record.read(file) == change.known.projects
     secrets = {one.name: one.secrets for one in plan.applications}
     names = {name: sorted(now) for name, now in secrets.items()}
     with record.changed(file, plan.project, change.entries, names, plan.owner):

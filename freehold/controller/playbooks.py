@@ -6,7 +6,8 @@ import json
 import locale
 import os
 import subprocess
-from collections.abc import Iterable, Mapping
+import zlib
+from collections.abc import Collection, Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -77,7 +78,7 @@ def run(
 
     The bar's length is the number of tasks that the same playbook took the last time on this machine.
     """
-    variant = "-".join(a for a in arguments if "{" not in a).replace("/", "_")[-40:]
+    variant = f"{zlib.crc32(' '.join(one for one in arguments if '{' not in one).encode()):08x}"
     file = paths.cache_folder() / "tasks" / f"{name}.{variant}"
     phase.done, phase.total = 0, int(file.read_text()) if file.exists() else 0
     events = Events(phase)
@@ -95,12 +96,15 @@ def run(
     return events.hosts
 
 
-def play(inventory: str, name: str, *, variables: Mapping[str, object] | None = None) -> dict[str, HostRecap]:
+def play(
+    inventory: str, name: str, *, variables: Mapping[str, object] | None = None, skipped_tags: Collection[str] = ()
+) -> dict[str, HostRecap]:
     """Run a playbook as a phase of its own, and return its recap by host."""
     is_lab = inventory == state_folders.LAB_INVENTORY
     folder = Lab(lab_name()).state if is_lab else paths.project() / ".state" / inventory
+    skipped = [f"--skip-tags={','.join(sorted(skipped_tags))}"] if skipped_tags else []
     with phase(name) as current:
-        return run(name, inventory, current, folder / "log" / f"{name}.log", *extra_variables(variables))
+        return run(name, inventory, current, folder / "log" / f"{name}.log", *skipped, *extra_variables(variables))
 
 
 def ask(inventory: str, hosts: str, module: str, arguments: str) -> dict[str, dict[str, Any]]:

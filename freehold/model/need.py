@@ -65,6 +65,8 @@ class Need(Section, frozen=True):
     has_host_name: ClassVar[bool] = False
     # The port that programs expect behind an alias, and the key of `topology_ports` that it leads to.
     usual_port: ClassVar[tuple[int, str] | None] = None
+    # The tags of site.yml that create it. Without them, a deploy that changes it runs all.
+    applied_by: ClassVar[tuple[str, ...] | None] = None
 
     @property
     def external(self) -> str:

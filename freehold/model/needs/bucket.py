@@ -64,6 +64,7 @@ class Bucket(OwnNeed, frozen=True):
     files = ("AWS_SECRET_ACCESS_KEY",)
     has_password = False
     agreed = ("public", "quota_mb")
+    applied_by = ("buckets", "backup")
     removed_by = ("swift", "postgres")
 
     public: bool = False

@@ -13,6 +13,7 @@ class Encryption(OwnNeed, frozen=True):
     """A key in OpenBao, with which the platform encrypts and decrypts for the service."""
 
     position = 70
+    applied_by = ("encryption", "backup")
     noun = "key"
     endpoint = "encryption"
     right = ("key", "encrypt, decrypt")

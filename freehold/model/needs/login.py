@@ -24,6 +24,7 @@ class Login(OwnNeed, frozen=True):
     endpoint = "identity"
     right = ("login", "log users in")
     files = ("OIDC_CLIENT_SECRET",)
+    applied_by = ("logins",)
     removed_by = ("keycloak", "identity")
 
     callbacks: Annotated[tuple[str, ...], _CALLBACKS] | None = None

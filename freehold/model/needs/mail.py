@@ -42,6 +42,7 @@ class Mail(Need, frozen=True):
     """Access to your mail relay."""
 
     position = 60
+    applied_by = ()
     right = ("mail", "send")
     server = Relay
     files = ("SMTP_URL", "SMTP_PASSWORD")

@@ -75,6 +75,7 @@ class Postgres(OwnNeed, frozen=True):
     has_host_name = True
     usual_port = (5432, "postgres_read_write")
     only_with = {"from": ("owner",)}
+    applied_by = ("postgres",)
     removed_by = ("patroni", "postgres")
 
     owner: bool = False

@@ -28,6 +28,7 @@ class Rabbitmq(OwnNeed, frozen=True):
     files = ("AMQP_URL",)
     url_variable = "AMQP_URL"
     has_host_name = True
+    applied_by = ("rabbitmq", "backup")
     removed_by = ("rabbitmq", "rabbitmq")
 
     queues: Annotated[tuple[str, ...], _QUEUES] = ()

@@ -26,6 +26,7 @@ class Valkey(OwnNeed, frozen=True):
     usual_port = (6379, "valkey_out")
     only_with = {"cluster": ("name", "evict")}
     agreed = ("memory_mb", "evict")
+    applied_by = ("valkey", "backup")
     removed_by = ("valkey", "valkey")
 
     memory_mb: Annotated[int, forms.number(16, 9_999_999, "a number, 16 or more")] = MEMORY_MB

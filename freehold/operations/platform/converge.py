@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from freehold.controller import playbooks, secrets
+from freehold.controller import converged, playbooks, secrets
 from freehold.controller.progress import console
 from freehold.errors import UserError
 from freehold.operations.deploys import changed_images
@@ -17,17 +17,27 @@ def validate(inventory: str) -> None:
 
 def converge(inventory: str) -> None:
     """Apply the inventory, and deploy the images that have changed in it."""
+    apply(inventory).report()
+
+
+def apply(inventory: str) -> Broken:
+    """Converge, and return the broken services to a command that has more to do."""
+    checksum = converged.checksum(inventory)
     playbooks.play(inventory, "validate")
+    converged.note(inventory, "")
     deploys, broken = changed_images.due(inventory), Broken()
     waiting = [name for deploy in deploys for name in deploy.services]
     with broken.noted() as variables:
         playbooks.play(inventory, "site", variables={"service_deploying": waiting, **variables})
-    deploy_changed(inventory, deploys, broken)
-    broken.report()
+    deploy_changed(inventory, deploys, broken, checksum)
+    return broken
 
 
-def deploy_changed(inventory: str, deploys: list[changed_images.Deploy], broken: Broken) -> None:
-    """Deploy each image, one after the other. A failure holds back only the services that come after its own."""
+def deploy_changed(inventory: str, deploys: list[changed_images.Deploy], broken: Broken, checksum: str) -> None:
+    """Deploy each image, one after the other. A failure holds back only the services that come after its own.
+
+    `checksum` is that of the inventory before site.yml.
+    """
     failed: set[str] = set()
     for deploy in deploys:
         try:
@@ -38,3 +48,5 @@ def deploy_changed(inventory: str, deploys: list[changed_images.Deploy], broken:
         except UserError as error:
             failed.update(deploy.services)
             broken.reasons |= dict.fromkeys(deploy.services, str(error))
+    if not failed:
+        converged.note(inventory, checksum)

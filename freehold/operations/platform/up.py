@@ -19,7 +19,7 @@ from pathlib import Path
 from typing import Any
 
 from freehold import files, paths
-from freehold.controller import playbooks, prerequisites, secrets
+from freehold.controller import converged, playbooks, prerequisites, secrets
 from freehold.controller.background import ahead
 from freehold.controller.hints import hint
 from freehold.controller.progress import CommandError, Phase, console, phase
@@ -253,10 +253,12 @@ def up(inventory: str, *, recover: bool = False, as_of: int = 0) -> None:
         if inventory == VAGRANT_INVENTORY:
             run.phase("hosts", _machines)
         run.phase("preflight", lambda _, current: run.play("preflight", current, recover=recover))
+    checksum = converged.checksum(inventory)
+    converged.note(inventory, "")
     run.phase("site", _site)
     if run.deploys_shop:
         run.phase("deploy", _deploy)
-    converge.deploy_changed(inventory, run.deploys, run.broken)
+    converge.deploy_changed(inventory, run.deploys, run.broken, checksum)
     run.broken.report()
     run.phase("smoke", _test_site)
     seconds = round(time.time() - started, 1)

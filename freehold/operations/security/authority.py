@@ -7,8 +7,7 @@ from freehold.controller import playbooks
 from freehold.controller.hints import hint
 from freehold.controller.progress import console
 from freehold.errors import UserError
-from freehold.operations.deploys import broken
-from freehold.operations.deploys import changed_images
+from freehold.operations.deploys import broken, changed_images
 from freehold.operations.platform import update
 
 STEPS = {

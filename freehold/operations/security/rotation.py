@@ -18,10 +18,9 @@ from freehold.controller.progress import console
 from freehold.controller.vault import Vault
 from freehold.errors import UserError
 from freehold.locks import locked
-from freehold.operations.deploys import broken
 from freehold.operations.backup import backups, recovery_sheet
 from freehold.operations.backup.recovery_sheet import Sheet
-from freehold.operations.deploys import changed_images
+from freehold.operations.deploys import broken, changed_images
 from freehold.operations.platform import update
 from freehold.sample import shop
 

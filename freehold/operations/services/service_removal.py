@@ -29,9 +29,10 @@ def remove(inventory: str, service: str, *, delete_data: bool, confirm: str) -> 
             raise UserError(f"First remove {service} from `services` in inventories/{inventory}.")
         if service in projects:
             raise UserError("Nothing is changed.")
-        converge.converge(inventory)
+        broken = converge.apply(inventory)
         print(f"{service} does not run. Its data stays. To delete it:")
         print(f"    {hint('remove', service=service, delete_data=True, inventory=inventory)}")
+        broken.report()
         return
     users = {kind: names[service] for kind, names in found["topology_needs"]["used_by"].items() if service in names}
     kept = "".join(f"\nIts {kind} stays, for {', '.join(names)}." for kind, names in users.items())
@@ -40,9 +41,10 @@ def remove(inventory: str, service: str, *, delete_data: bool, confirm: str) -> 
         f"they were made by hand. Messages are in no backup.{kept}"
     )
     name = restore.confirmed(inventory, confirm, warning)
-    converge.converge(inventory)
+    broken = converge.apply(inventory)
     recap = playbooks.play(inventory, "remove", variables={"service": service, "confirm": name})
     if any(host.changed for host in recap.values()):
         print(f"The data of {service} is deleted.")
     else:
         print(f"Nothing was deleted: no unused data has the name {service}.")
+    broken.report()

@@ -22,9 +22,9 @@ from tests.support.commands import line
 from tests.support.site import Site
 from tests.system.applications.projects import DEPLOY_SECONDS, FIRST, Project, removed_afterwards
 
-pytestmark = pytest.mark.slow("fifteen minutes", "releases")
+pytestmark = pytest.mark.slow("twenty minutes", "releases")
 
-PLAYBOOKS = {"validate", "entries", "site", "deploy"}
+PLAYBOOKS = {"validate", "site", "deploy"}
 
 
 def run(*words: str, status: int = 0) -> str:
@@ -37,6 +37,12 @@ def run(*words: str, status: int = 0) -> str:
 
 def playbooks(said: str) -> set[str]:
     return PLAYBOOKS.intersection(re.findall(r"(?m)^start  (\w+)$", said))
+
+
+def roles(site: Site) -> set[str]:
+    """Return the roles that the last run of site.yml has used."""
+    log = (site.lab.state / "log/site.log").read_text("utf-8").rpartition("PLAY [Wait for other operators]")[2]
+    return set(re.findall(r"(?m)^TASK \[(\w+) : ", log)) - {"topology"}
 
 
 def answers(project: Project) -> set[str]:
@@ -97,35 +103,53 @@ def hello(site: Site) -> Iterator[Project]:
 
 
 def test_a_changed_line_needs_no_playbook_and_fails_no_request(hello: Project) -> None:
-    others = containers(hello.site, "orders")
+    others, since = containers(hello.site, "orders"), int(time.time())
     with asked(hello, "/", "/pool") as seen:
         said = run(*hello.prepare("second"))
     assert seen.keys() == {f"{release} {token}" for release in (FIRST, "second") for token in ("first", "none")}
     assert (playbooks(said), answers(hello), containers(hello.site, "orders")) == (set(), {"second"}, others)
     assert f"\nhttps://{hello.domain}/\n" in said
+    # Each host had a stand-in, and has only its regular replica again.
+    for host in hello.site.groups["app"]:
+        log = hello.site.ask(host, f"sudo journalctl --unit=svc-hello-pool@2 --since=@{since} --output=cat")
+        assert "Started svc-hello-pool@2" in log
+        assert hello.site.ask(host, "sudo podman ps --format '{{.Names}}' | grep hello-pool") == "hello-pool-1\n"
 
 
 def test_an_image_that_exits_changes_nothing_and_says_why(hello: Project) -> None:
-    before = stored(hello.site), containers(hello.site, "hello-web")
+    before = stored(hello.site), containers(hello.site, "hello")
     with asked(hello, "/", "/pool") as seen:
         said = run(*hello.prepare("exits"), status=1)
     assert "KeyError: 'SIGNING_KEY'" in said
     assert "Likely cause: A variable is not set." in said
-    assert (stored(hello.site), containers(hello.site, "hello-web")) == before
+    assert (stored(hello.site), containers(hello.site, "hello")) == before
     assert (set(seen), answers(hello)) == ({"second first", "second none"}, {"second"})
 
 
 def test_a_changed_secret_runs_only_the_role_of_services(hello: Project) -> None:
     pool = containers(hello.site, "hello-pool")
-    assert playbooks(run(*with_token(hello, "second", "next"))) == {"validate", "entries"}
+    assert playbooks(run(*with_token(hello, "second", "next"))) == {"validate", "site"}
+    assert roles(hello.site) == {"service"}
     with hello.browser() as client:
         assert (client.get("/").text, containers(hello.site, "hello-pool")) == ("second next", pool)
 
 
-def test_a_converge_afterwards_changes_nothing(hello: Project) -> None:
+def test_a_route_and_a_need_run_only_their_roles_and_a_converge_then_changes_nothing(hello: Project) -> None:
+    words, file = with_token(hello, "second", "next"), hello.folder / "compose.yaml"
+    edge = {"service", "host_proxy", "haproxy", "edge_cache", "prometheus"}
+    for old, new, expected in (
+        ("{path: /pool}", "{path: /pool}, {path: /more}", edge),
+        ("{port: 8000,", "{needs: {postgres: {}}, port: 8000,", edge | {"firewall", "patroni", "pgbouncer"}),
+    ):
+        file.write_text(file.read_text("utf-8").replace(old, new), "utf-8")
+        run(*words)
+        assert roles(hello.site) == expected
+    with hello.browser() as client:
+        assert client.get("/more").text == "second none"
     recap, _, printed = deploys.converge()
     assert {host: one.changed + one.failed for host, one in recap.items()} == dict.fromkeys(recap, 0), printed
     assert recap
+    run(*with_token(hello, "second", "next"))
 
 
 def test_a_secret_that_breaks_the_service_leaves_the_vault(hello: Project) -> None:
@@ -163,6 +187,21 @@ def test_rollback_and_restart_fail_no_request(hello: Project) -> None:
     assert {text.split()[0] for text in seen} == {"third", "second"}
     assert (answers(hello), containers(hello.site, "hello-pool")) == ({"second"}, pool)
     assert not web & containers(hello.site, "hello-web")
+
+
+def test_a_stopped_project_stays_stopped_until_it_is_started(hello: Project) -> None:
+    site = hello.site
+    assert playbooks(run("stop", "hello")) == set()
+    # As after a reboot.
+    site.ask_all(site.groups["app"], "sudo systemctl start svc-hello-pool@1")
+    assert "these services are stopped: hello-pool, hello-web." in run("converge", status=1)
+    with hello.browser() as client:
+        assert (client.get("/pool").status_code, containers(site, "hello")) == (503, set())
+    assert re.search(r"(?m)^hello-web .* stopped", run("status"))
+    assert playbooks(run("start", "hello")) == set()
+    with hello.browser() as client:
+        assert [client.get(path).text for path in ("/", "/pool")] == ["second next", "second none"]
+    assert len(containers(site, "hello")) == len(site.groups["app"]) + 1
 
 
 def test_a_failed_first_deploy_leaves_no_entry(hello: Project) -> None:

@@ -11,6 +11,7 @@ import pytest
 from freehold.compose import record, removal
 from freehold.controller import playbooks
 from freehold.errors import UserError
+from freehold.operations.deploys.broken import Broken
 from freehold.operations.platform import converge
 
 WEB = {
@@ -51,7 +52,7 @@ def platform(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Platform:
     monkeypatch.setattr(playbooks, "first", lambda *_: {"topology_needs": {"used_by": USED_BY}})
     monkeypatch.setattr(playbooks, "state_folder", lambda _: tmp_path)
     monkeypatch.setattr(playbooks, "play", found.play)
-    monkeypatch.setattr(converge, "converge", lambda name: found.play(name, "site"))
+    monkeypatch.setattr(converge, "apply", lambda name: (found.play(name, "site"), Broken())[1])
     found.write("blog", [{"name": "blog-web"}], record.Owner("blog"))
     return found
 

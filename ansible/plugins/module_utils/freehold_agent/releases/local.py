@@ -57,7 +57,8 @@ class Local:
         if not spare:
             yield
             return
-        with ROOM.taken(self.service, entry["memory_mb"], len(spare)) as self._stand_ins:
+        with ROOM.taken(self.service, entry["memory_mb"], len(spare)) as count:
+            self._stand_ins = count
             try:
                 yield
             finally:

@@ -78,7 +78,7 @@ class Record(Etcd):
         self.put(_change(service, image, "", by), {f"{PREFIX}{service}/image": "0"})
 
     def spread(self) -> dict[str, Any]:
-        """Return each service's `replicas` on all hosts together, the dead hosts (`away`) and the `stopped` services."""
+        """Return the total `replicas` of each service, the dead hosts (`away`), and the `stopped` services."""
         found = self.below(SCALINGS)
         counts = {key.removeprefix(SCALING): value for key, value in found.items() if key.startswith(SCALING)}
         replicas = {name: json.loads(entry)["replicas"] for name, entry in counts.items()}
