@@ -30,20 +30,8 @@
     seconds: "{{ base_rollback_seconds }}"
   register: __base_ssh
 
-- name: Log in to every host again
-  freehold.platform.guarded_files:
-    name: ssh
-    steps: [connect]
-    seconds: "{{ base_rollback_seconds }}"
-    advice: "{{ __base_ssh_advice }}"
+- name: Keep a changed configuration if all hosts still accept logins
+  ansible.builtin.include_tasks: keep_ssh.yml
   when:
     - not ansible_check_mode
     - ansible_play_batch | map('extract', hostvars, '__base_ssh') | select('changed') | length > 0
-
-- name: Keep the SSH server's configuration
-  freehold.platform.guarded_files:
-    name: ssh
-    steps: [keep]
-    seconds: "{{ base_rollback_seconds }}"
-    advice: "{{ __base_ssh_advice }}"
-  when: __base_ssh is changed and not ansible_check_mode

@@ -34,17 +34,18 @@
     # Only this file shows that all others are complete and on the disk.
     creates: "{{ __keycloak_home }}/built"
 
-- name: Build Keycloak for PostgreSQL
-  ansible.builtin.command:
-    cmd: >-
-      sh -e -c '{{ __keycloak_home }}/bin/kc.sh build {{ __keycloak_build | join(' ') }}
-      && sync --file-system {{ __keycloak_home }} && touch {{ __keycloak_home }}/built'
-    creates: "{{ __keycloak_home }}/built"
+# The built files belong to root. After a build with a strict umask, Keycloak's user could not read them.
+- name: Build Keycloak for PostgreSQL, readable for its user
+  ansible.builtin.shell:
+    cmd: |
+      set -e
+      if [ ! -e {{ __keycloak_home }}/built ]; then
+        {{ __keycloak_home }}/bin/kc.sh build {{ __keycloak_build | join(' ') }}
+        sync --file-system {{ __keycloak_home }}
+        touch {{ __keycloak_home }}/built
+      fi
+      chmod --recursive --changes go+rX {{ __keycloak_home }}/lib
   environment:
     JAVA_OPTS_APPEND: "{{ __keycloak_java_options }}"
-
-# The built files belong to root. After a build with a strict umask, Keycloak's user could not read them.
-- name: Make the libraries readable for Keycloak's user
-  ansible.builtin.command: "chmod --recursive --changes go+rX {{ __keycloak_home }}/lib"
-  register: __keycloak_opened
-  changed_when: __keycloak_opened.stdout | length > 0
+  register: __keycloak_built
+  changed_when: __keycloak_built.stdout | length > 0

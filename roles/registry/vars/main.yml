@@ -35,6 +35,9 @@ __registry_agent_settings:
                                    | map('regex_replace', '$', ':' ~ topology_ports.registry))) }}
   tls: "{{ __registry_tls }}"
   record: "{{ __registry_record | combine(__registry_tls) if __registry_has_user else {} }}"
+__registry_server_files:
+  - {src: config.yml.j2, dest: /etc/docker/registry/config.yml, group: docker-registry, mode: "0640"}
+  - {src: restart.conf.j2, dest: /etc/systemd/system/docker-registry.service.d/restart.conf}
 __registry_agent_files:
   - content: "{{ __registry_agent_settings | to_nice_json(sort_keys=false) }}\n"
     dest: "{{ __registry_agent_config }}"

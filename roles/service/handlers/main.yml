@@ -32,6 +32,11 @@
     key: roll_service
   when: __service_replicas.stale | length > 0
 
+- name: Go on without the services that have failed
+  ansible.builtin.include_tasks: broken.yml
+  vars: {__service_result: "{{ __service_replicas }}"}
+  when: __service_replicas.broken | default({}) | length > 0
+
 # After a reload, systemd gives the kernel a slice's new limit only when a unit starts in it, or any property is set.
 - name: Apply the shared memory limit
   ansible.builtin.command: systemctl set-property --runtime system-svc_shared.slice MemorySwapMax=0

@@ -21,12 +21,8 @@
   # Every host may run `pre_deploy` here, and the migrations of many frameworks take no lock.
   throttle: "{{ 1 if topology_needs.databases else 0 }}"
   register: __service_replicas
-  notify: Schedule the replacement of outdated replicas
-
-- name: Go on without the services that have failed
-  ansible.builtin.include_tasks: broken.yml
-  vars: {__service_result: "{{ __service_replicas }}"}
-  when: __service_replicas.broken | default({}) | length > 0
+  changed_when: __service_replicas is changed or __service_replicas.broken | default({}) | length > 0
+  notify: [Schedule the replacement of outdated replicas, Go on without the services that have failed]
 
 # With --check, a new host has no unit to start yet.
 - name: Start and enable the agents, which follow the record and run singletons

@@ -1,0 +1,15 @@
+---
+- name: Log in to every host again
+  freehold.platform.guarded_files:
+    name: ssh
+    steps: [connect]
+    seconds: "{{ base_rollback_seconds }}"
+    advice: "{{ __base_ssh_advice }}"
+
+- name: Keep the SSH server's configuration
+  freehold.platform.guarded_files:
+    name: ssh
+    steps: [keep]
+    seconds: "{{ base_rollback_seconds }}"
+    advice: "{{ __base_ssh_advice }}"
+  when: __base_ssh is changed
