@@ -34,14 +34,18 @@ def _status(inventory: str, service: str, checklist: bool, versions: bool, as_js
 
     The exit status is 1 if something is wrong, and 3 if no host answers.
     """
-    from freehold.operations.monitoring import go_live, service_status, status_page
-
     if checklist and service:
         raise click.UsageError("--go-live checks the whole platform. Leave out the service.")
     if checklist:
+        from freehold.operations.monitoring import go_live
+
         return go_live.show(inventory, as_json=as_json)
     if service:
+        from freehold.operations.monitoring import service_status
+
         return service_status.show(inventory, service, as_json=as_json)
+    from freehold.operations.monitoring import status_page
+
     return status_page.show(inventory, as_json=as_json, versions=versions)
 
 

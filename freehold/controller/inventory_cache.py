@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeVar
 
 import yaml
 
@@ -30,7 +30,7 @@ STATE_OF_SERVICES = ("images.json", service_numbers.FILE)
 PROGRAM = (
     paths.ROLES / "topology",
     *(paths.COLLECTION / "plugins" / kind for kind in ("filter", "inventory")),
-    *(paths.PACKAGE / package for package in ("controller", "model", "operations")),
+    *(paths.PACKAGE / package for package in ("controller", "cost", "model", "operations", "sample", "service_data")),
 )
 SETTINGS = re.compile(r"ANSIBLE_(?!VAULT_|CONFIG$)\w+|FREEHOLD_LAB|FREEHOLD_LAYOUT|HOME")
 # A plugin, a script or a lookup whose answer can change while all files stay the same, such as a list of AWS instances.
@@ -42,6 +42,7 @@ ASKS_ELSEWHERE = re.compile(
 ELSEWHERE_SECONDS = 60
 
 Variables = Mapping[str, Mapping[str, Any]]
+T = TypeVar("T")
 
 
 @dataclass(frozen=True)
@@ -58,31 +59,49 @@ class Part:
     has_services: bool = False
 
 
+def on_first(group: str, expression: str) -> str:
+    """Return a variable for `given` that is empty on all hosts but the first of a group. Services take long."""
+    return f"{{{{ ({expression}) if inventory_hostname in (groups.{group} | default([]))[:1] else [] }}}}"
+
+
+def first_with(hosts: Variables, name: str, group: str) -> Mapping[str, Any]:
+    """Return the variables of the host that has evaluated a variable of `on_first`, which must not be empty there."""
+    if found := next((one for one in hosts.values() if one[name]), None):
+        return found
+    raise playbooks.NoHostError(f"The inventory has no host {group}.")
+
+
 def read(inventory: str, *parts: Part) -> list[Any]:
     """Return the facts of each part. One playbook evaluates all that are outdated.
 
     Raises:
         InventoryError: the inventory cannot be read.
     """
-    folder = paths.inventory(inventory).resolve()
-    state = state_folders.state_folder(folder)
-    if state is None or not state.is_dir():
+    if not (cache := _Cache.of(inventory)):
         return list(_evaluate(inventory, parts)[0].values())
-    # Before Ansible reads the files: a change during its run must make the result outdated.
-    sources, found = _Sources(folder, state), {}
-    for part in parts:
-        with suppress(OSError, ValueError, KeyError, TypeError):
-            kept = files.read_json(state / FOLDER / f"{part.name}.json")
-            if kept["key"] == sources.key(part) and 0 <= time.time() - kept["at"] < sources.seconds:
-                found[part.name] = kept["facts"]
+    keys = {part.name: cache.of_services if part.has_services else cache.of_hosts for part in parts}
+    found = cache.current(keys)
     if outdated := [part for part in parts if part.name not in found]:
-        new, named = _evaluate(inventory, outdated)
+        new, state = _evaluate(inventory, outdated)
+        cache.keep(keys, new, state)
         found |= new
-        for part in outdated if named and Path(named).resolve() == state.resolve() else ():
-            kept = {"key": sources.key(part), "at": time.time(), "facts": new[part.name]}
-            with suppress(OSError):  # a user who may only read the folder waits for Ansible each time
-                files.replace(state / FOLDER / f"{part.name}.json", json.dumps(kept), files.PRIVATE)
     return [found[part.name] for part in parts]
+
+
+def of_playbook(inventory: str, name: str, run: Callable[[], tuple[T, str]]) -> T:
+    """Return the result of a playbook that connects to no host. It may depend on releases, and on any role's variables.
+
+    `run` returns that result as JSON without secrets, and the state folder as Ansible sees it.
+    """
+    if not (cache := _Cache.of(inventory)):
+        return run()[0]
+    code = [paths.COLLECTION / "playbooks" / f"{name}.yml", *sorted(paths.ROLES.glob("*/*/main.yml"))]
+    keys = {name: _checksum(cache.of_releases, [(file, file.stat().st_mtime_ns) for file in code])}
+    found: dict[str, T] = cache.current(keys)
+    if not found:
+        found[name], state = run()
+        cache.keep(keys, found, state)
+    return found[name]
 
 
 def _evaluate(inventory: str, parts: Sequence[Part]) -> tuple[dict[str, Any], str]:
@@ -94,16 +113,21 @@ def _evaluate(inventory: str, parts: Sequence[Part]) -> tuple[dict[str, Any], st
     return facts, next(iter(hosts.values()))[state_folders.VARIABLE]
 
 
-class _Sources:
-    """Checksums of all that the facts of an inventory depend on, and for how many `seconds` these can be trusted."""
+class _Cache:
+    """The kept facts of an inventory, and checksums of all that they depend on.
 
-    def __init__(self, folder: Path, state: Path) -> None:
+    Create it before Ansible reads the files: a change during its run must make the result outdated.
+    """
+
+    def __init__(self, source: Path, folder: Path, state: Path) -> None:
+        self._state = state
         texts = {file: _content(file) for file in _below(folder, without=state) if file != folder / COMPOSE}
-        self.seconds = ELSEWHERE_SECONDS if any(map(ASKS_ELSEWHERE.search, texts.values())) else float("inf")
+        self._seconds = ELSEWHERE_SECONDS if any(map(ASKS_ELSEWHERE.search, texts.values())) else float("inf")
         # A variable of the environment counts if the inventory names it.
         named = {word.decode() for text in texts.values() for word in re.findall(rb"""["'](\w+)["']""", text)}
         applications = [paths.ROLES / name for name in specs.applications()]
-        self._hosts = _checksum(
+        self.of_hosts = _checksum(
+            source,
             texts,
             [paths.project(), _content(paths.project() / "ansible.cfg")],
             sorted(item for item in os.environ.items() if item[0] in named or SETTINGS.fullmatch(item[0])),
@@ -111,13 +135,36 @@ class _Sources:
             sorted(file.name for file in state.glob("artifacts/*")),
             [(file, file.stat().st_mtime_ns) for top in (*PROGRAM, *applications) for file in _below(top)],
         )
-        self._services = _checksum(
-            self._hosts, _without_releases(folder / COMPOSE), [_content(state / name) for name in STATE_OF_SERVICES]
+        compose = _content(folder / COMPOSE)
+        self.of_services = _checksum(
+            self.of_hosts, _without_releases(compose), [_content(state / name) for name in STATE_OF_SERVICES]
         )
+        self.of_releases = _checksum(self.of_services, compose)
 
-    def key(self, part: Part) -> str:
-        """Return the checksum for one part."""
-        return self._services if part.has_services else self._hosts
+    @classmethod
+    def of(cls, inventory: str) -> _Cache | None:
+        """Return the cache of an inventory, or of one file of it. Without a state folder there is none."""
+        source = paths.inventory(inventory).resolve()
+        folder = source.parent if source.is_file() else source
+        state = state_folders.state_folder(folder)
+        return cls(source, folder, state) if state and state.is_dir() else None
+
+    def current(self, keys: Mapping[str, str]) -> dict[str, Any]:
+        """Return by name the facts that were kept with these checksums."""
+        found = {}
+        for name, key in keys.items():
+            with suppress(OSError, ValueError, KeyError, TypeError):
+                kept = files.read_json(self._state / FOLDER / f"{name}.json")
+                if kept["key"] == key and 0 <= time.time() - kept["at"] < self._seconds:
+                    found[name] = kept["facts"]
+        return found
+
+    def keep(self, keys: Mapping[str, str], facts: Mapping[str, Any], state: str) -> None:
+        """Keep facts by name, unless Ansible has used another state folder."""
+        for name in facts if state and Path(state).resolve() == self._state.resolve() else ():
+            kept = {"key": keys[name], "at": time.time(), "facts": facts[name]}
+            with suppress(OSError):  # a user who may only read the folder waits for Ansible each time
+                files.replace(self._state / FOLDER / f"{name}.json", json.dumps(kept), files.PRIVATE)
 
 
 def _below(top: Path, without: Path | None = None) -> Iterator[Path]:
@@ -134,9 +181,8 @@ def _content(file: Path) -> bytes:
         return b""
 
 
-def _without_releases(file: Path) -> object:
+def _without_releases(text: bytes) -> object:
     """Return the entries of Compose projects without the keys OF_A_RELEASE, or all of a file that has another form."""
-    text = _content(file)
     try:
         projects = yaml.load(text, getattr(yaml, "CBaseLoader", yaml.BaseLoader))["topology_compose_services"]  # noqa: S506
         return {

@@ -9,14 +9,11 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from freehold.controller import inventory_cache, ssh
-from freehold.controller.inventory_cache import Part, Variables
+from freehold.controller.inventory_cache import Part, Variables, on_first
 from freehold.controller.playbooks import InventoryError
 from freehold.errors import WrongValueError
 from freehold.model.components import ports_in_use
 from freehold.model.volumes import mounts
-
-# Services are evaluated on one host only, because that takes long.
-IS_FIRST_APP_HOST = "inventory_hostname in (groups.app | default([]))[:1]"
 
 
 @dataclass(frozen=True)
@@ -41,6 +38,11 @@ class Platform:
     log_hosts: list[str]
     state_dir: str
 
+    @classmethod
+    def of(cls, facts: dict[str, Any]) -> Platform:
+        """Return the platform with these facts of PLATFORM."""
+        return cls(**facts | {"hosts": {name: Host(**host) for name, host in facts["hosts"].items()}})
+
     @property
     def state(self) -> Path:
         """Return the state folder."""
@@ -52,7 +54,11 @@ class Platform:
 
     def log_ins(self, group: str = "all") -> dict[str, list[str]]:
         """Return the log-in for each host of a group. All commands share one connection to a host."""
-        return {host: ssh.shared(self.hosts[host].log_in) for host in self.group(group)}
+        return {host: ssh.shared(log_in) for host, log_in in self.own_log_ins(group).items()}
+
+    def own_log_ins(self, group: str = "all") -> dict[str, list[str]]:
+        """Return log-ins that are not shared, so that a session or long work outlasts a short break of the network."""
+        return {host: self.hosts[host].log_in for host in self.group(group)}
 
 
 @dataclass(frozen=True)
@@ -76,18 +82,22 @@ class Service:
     volumes: list[str]
     schedules: list[str]
 
+    @classmethod
+    def all_of(cls, facts: list[dict[str, Any]]) -> dict[str, Service]:
+        """Return the services with these facts of SERVICES, by name."""
+        return {one["name"]: cls(**one) for one in facts}
+
 
 def platform(inventory: str) -> Platform:
     """Return the hosts of an inventory, and what they share. Raises InventoryError if it cannot be read."""
-    (facts,) = inventory_cache.read(inventory, PLATFORM)
-    return Platform(**facts | {"hosts": {name: Host(**host) for name, host in facts["hosts"].items()}})
+    return Platform.of(*inventory_cache.read(inventory, PLATFORM))
 
 
 def services(inventory: str) -> dict[str, Service]:
     """Return the services of an inventory by name. Raises InventoryError if it cannot be read."""
     # With the platform, which the caller needs next: one playbook evaluates both.
     facts, _ = inventory_cache.read(inventory, SERVICES, PLATFORM)
-    return {one["name"]: Service(**one) for one in facts}
+    return Service.all_of(facts)
 
 
 def service(inventory: str, name: str) -> Service:
@@ -168,7 +178,7 @@ SERVICES = Part(
     ("resolved_services", "resolved_projects", "topology_url"),
     _services,
     given={
-        "resolved_services": f"{{{{ topology_services if {IS_FIRST_APP_HOST} else [] }}}}",
+        "resolved_services": on_first("app", "topology_services"),
         "resolved_projects": "{{ topology_compose_services | zip(topology_compose_services.values()"
         " | map('map', attribute='name')) }}",
     },

@@ -3,27 +3,18 @@
 from __future__ import annotations
 
 import json
-from base64 import b64decode
 from collections import defaultdict
 from collections.abc import Collection
 from dataclasses import asdict, dataclass
 from operator import itemgetter
 
-from freehold.controller import playbooks, resolved, ssh
+from freehold.controller import etcd_keys, playbooks, resolved, ssh
 from freehold.controller.hints import hint
 from freehold.controller.progress import console, notes
 from freehold.errors import NoAnswerError, UserError, WrongValueError
 
 HOSTS = "app"
 PREFIX = "/freehold/services/"
-# The exit status on a host of the first release, which has no password for etcd.
-NO_LOGIN = 78
-LIST = f"""
-password=$(cat /etc/etcd-root-password) || exit {NO_LOGIN}
-cd /etc/freehold/pki
-ETCDCTL_USER="root:$password" exec etcdctl --endpoints="https://127.0.0.1:$1" --cacert=ca.crt --cert=etcd.crt \\
-  --key=etcd.key --dial-timeout=10s --command-timeout=10s --write-out=json get --prefix {PREFIX}
-"""
 UNREADABLE = "The history of the services cannot be read."
 
 
@@ -68,12 +59,10 @@ def show(inventory: str, service: str, *, as_json: bool = False, default: Collec
 
 def read(inventory: str) -> dict[str, History]:
     """Return the histories of all services, by name."""
-    platform = resolved.platform(inventory)
-    remote = ssh.as_root("sh", "-c", LIST, "sh", str(platform.ports["etcd_client"]))
-    answers = ssh.ask_any(platform.log_ins("etcd"), remote)
-    if listed := next((done.stdout for done in answers.values() if not done.returncode), ""):
-        return _from_keys(json.loads(listed).get("kvs", []))
-    if any(done.returncode == NO_LOGIN for done in answers.values()):
+    values, answers = etcd_keys.below(resolved.platform(inventory), PREFIX)
+    if values is not None:
+        return _from_keys(values)
+    if any(done.returncode == etcd_keys.NO_LOGIN for done in answers.values()):
         return _from_playbook(inventory)
     for host, done in answers.items():
         notes.print(f"{host}: {ssh.last_words(done)}")
@@ -81,15 +70,15 @@ def read(inventory: str) -> dict[str, History]:
     raise (NoAnswerError if unreachable else UserError)(UNREADABLE)
 
 
-def _from_keys(pairs: list[dict[str, str]]) -> dict[str, History]:
+def _from_keys(values: dict[str, str]) -> dict[str, History]:
     """Return the histories in the record that freehold_agent/services/record.py writes."""
     images, changes = {}, defaultdict(list)
-    for pair in pairs:
-        name, _, entry = b64decode(pair["key"]).decode().removeprefix(PREFIX).partition("/")
+    for key, value in values.items():
+        name, _, entry = key.partition("/")
         if entry == "image":
-            images[name] = b64decode(pair.get("value", "")).decode()
+            images[name] = value
         elif entry.startswith("history/"):
-            changes[name].append(json.loads(b64decode(pair["value"])))
+            changes[name].append(json.loads(value))
     return {name: _history(images[name], sorted(changes[name], key=itemgetter("at"))) for name in sorted(images)}
 
 

@@ -5,6 +5,7 @@ Sent there by `make status` and by the tests of the whole system; needs nothing 
 
 from __future__ import annotations
 
+import base64
 import contextlib
 import fnmatch
 import glob
@@ -15,6 +16,7 @@ import subprocess
 import sys
 import time
 import urllib.parse
+from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any
 
@@ -29,13 +31,16 @@ OLD_DAYS = 7
 PENDING = "/usr/local/lib/freehold/pending-updates"
 PUBLIC_CERTIFICATE = "/etc/haproxy/public-certificate.json"
 PATRONI = "/etc/freehold/patroni/patroni.yml"
-SPREAD = "/etc/valkey/spread.json"
+SPREAD, BROKER = "/etc/valkey/spread.json", "/etc/rabbitmq/spread.json"
 STORES = {"valkey": SPREAD, "rabbitmq": "/etc/rabbitmq/rabbitmq.conf"}
 OPEN_VOLUME = "/var/lib/freehold-volumes/{}/open"
 SINGLETONS, LOCKS = "/etc/freehold/singletons.json", "/run/freehold-singletons"
+REMEMBERED = "/var/lib/freehold/replicas.json"
 OWN_VALKEYS = "/etc/valkey/own/*.server.conf"
 SERVICES, QUADLETS = "/etc/freehold/services", "/etc/containers/systemd/freehold"
 UNIT_FILES, CGROUPS = "/etc/systemd/system", "/sys/fs/cgroup"
+# systemd makes this link at each start of a unit. Its program can start this much later.
+INVOCATION, START_SECONDS = "/run/systemd/units/invocation:{}", 90
 # For how long the CPU time of replicas is counted.
 SAMPLE_SECONDS = 0.4
 QUESTIONS_AT_ONCE = 12
@@ -46,11 +51,13 @@ COUNTS = (
     'or on (__name__, service) sum by (__name__, service) ({__name__="freehold_replicas_ready"})'
 )
 
+Listing = Callable[[], list[dict[str, str]]]
 
-def run(*command: str, **environment: str) -> str:
+
+def run(*command: str, stdin: str = "", **environment: str) -> str:
     """Return what a command printed; raises RuntimeError with its words."""
     result = subprocess.run(
-        command, capture_output=True, text=True, check=False, timeout=15, env={**os.environ, **environment}
+        command, input=stdin, capture_output=True, text=True, check=False, timeout=15, env={**os.environ, **environment}
     )
     if result.returncode:
         raise RuntimeError(f"{command[0]}: {result.stderr.strip() or result.stdout.strip()}")
@@ -78,11 +85,12 @@ def etcd(endpoints: str) -> Any:  # noqa: ANN401
         raise RuntimeError(f"etcdctl: {result.stderr.strip()}") from None
 
 
-def ask_valkey(address: str, port: int, login: dict[str, str], *words: str) -> str:
-    """Return the answer of an instance."""
+def ask_valkey(address: str, port: int, login: dict[str, str], *commands: str) -> str:
+    """Return the answers of an instance."""
     options = ["--no-auth-warning", "--tls", "--cacert", f"{PKI}/ca.crt", "--user", login["user"]]
     return run(
-        *("valkey-cli", "-h", address, "-p", str(port), *options, *words),
+        *("valkey-cli", "-h", address, "-p", str(port), *options),
+        stdin="".join(f"{command}\n" for command in commands),
         REDISCLI_AUTH=login["password"],
         VALKEYCLI_AUTH=login["password"],
     )
@@ -92,7 +100,7 @@ def own_valkey(settings: str, login: dict[str, str]) -> dict[str, Any]:
     """Return the role and the memory of this host's server of a service's Valkey."""
     with open(settings, encoding="utf-8") as file:
         port = int(file.read().partition("\ntls-port ")[2].split()[0])
-    lines = ask_valkey(login["address"], port, login, "info", "replication", "memory").splitlines()
+    lines = ask_valkey(login["address"], port, login, "info replication memory").splitlines()
     info = {name: value for name, _, value in (line.partition(":") for line in lines)}
     if "role" not in info:
         raise RuntimeError(f"valkey-cli: {' '.join(lines)}")
@@ -107,15 +115,12 @@ def own_valkey(settings: str, login: dict[str, str]) -> dict[str, Any]:
 
 def valkey(address: str, port: int, login: dict[str, str]) -> dict[str, Any]:
     """Return a cluster's state and nodes as one of its instances sees them."""
-
-    def ask(*words: str) -> str:
-        return ask_valkey(address, port, login, *words)
-
-    state = next(
-        line.partition(":")[2].strip() for line in ask("cluster", "info").splitlines() if "cluster_state" in line
-    )
+    lines = ask_valkey(address, port, login, "cluster info", "cluster nodes").splitlines()
+    state = next((line.partition(":")[2].strip() for line in lines if line.startswith("cluster_state:")), None)
+    if state is None:
+        raise RuntimeError(f"valkey-cli: {' '.join(lines) or 'no answer'}")
     nodes = []
-    for line in ask("cluster", "nodes").splitlines():
+    for line in lines:
         words = line.split()
         if len(words) < 8:
             continue
@@ -225,10 +230,15 @@ def restart() -> dict[str, Any]:
     return found
 
 
-def units(started: list[str], patterns: list[str]) -> dict[str, str]:
+def list_units() -> list[dict[str, str]]:
+    """Return the services of systemd with their states."""
+    return list(json.loads(run("systemctl", "list-units", "--type=service", "--all", "--output=json")))
+
+
+def units(listing: Listing, started: list[str], patterns: list[str]) -> dict[str, str]:
     """Return the state of each unit that the platform runs here, and of every unit that failed."""
-    listed = json.loads(run("systemctl", "list-units", "--type=service", "--all", "--output=json"))
-    return crashing() | {
+    listed = listing()
+    return crashing(listed) | {
         line["unit"].removesuffix(".service"): line["sub"] if line["active"] == "active" else line["active"]
         for line in listed
         if line["active"] == "failed"
@@ -240,9 +250,19 @@ def units(started: list[str], patterns: list[str]) -> dict[str, str]:
     }
 
 
-def crashing() -> dict[str, str]:
+def _is_steady(line: dict[str, str]) -> bool:
+    try:
+        age = time.time() - os.lstat(INVOCATION.format(line["unit"])).st_mtime
+    except OSError:
+        return False
+    return line["sub"] == "running" and age > START_SECONDS + STEADY_SECONDS
+
+
+def crashing(listed: list[dict[str, str]]) -> dict[str, str]:
     """Return the replicas that keep ending. systemd starts them again and again, so they never count as failed."""
-    shown = run("systemctl", "show", "--property=Id,NRestarts,ExecMainStartTimestampMonotonic", "svc-*@*.service")
+    # For each unit that it shows, systemd computes hundreds of properties.
+    young = [line["unit"] for line in listed if fnmatch.fnmatch(line["unit"], "svc-*@*") and not _is_steady(line)]
+    shown = run("systemctl", "show", "--property=Id,NRestarts,ExecMainStartTimestampMonotonic", *young) if young else ""
     replicas = [dict(line.split("=", 1) for line in block.splitlines()) for block in shown.split("\n\n") if block]
     return {
         one["Id"].removesuffix(".service"): f"crashing ({one['NRestarts']} restarts)"
@@ -270,6 +290,12 @@ def singletons() -> dict[str, bool]:
     with open(SINGLETONS, encoding="utf-8") as file:
         names = [one["service"]["name"] for one in json.load(file)["singletons"]]
     return {name: os.path.exists(f"{LOCKS}/{name}") for name in names}
+
+
+def stopped() -> list[str]:
+    """Return the services that an operator has stopped, as this host last read them in etcd."""
+    with open(REMEMBERED, encoding="utf-8") as file:
+        return list(json.load(file).get("stopped", []))
 
 
 def image(name: str) -> str:
@@ -304,28 +330,33 @@ def memory(cgroup: str) -> int:
     return used
 
 
-def services() -> dict[str, dict[str, Any]]:
+def services(listing: Listing) -> dict[str, dict[str, Any]]:
     """Return for each service its `image`, and of its replicas how many are `running`, and their `cpus` and `bytes`."""
-    shown = run("systemctl", "show", "--property=Id,SubState,ControlGroup", "svc-*@*.service")
-    listed = [dict(line.split("=", 1) for line in block.splitlines()) for block in shown.split("\n\n") if block]
-    cgroups = {one["Id"]: CGROUPS + one["ControlGroup"] for one in listed if one["SubState"] == "running"}
+    # systemd puts the instances of a template into a slice with its name.
+    folders = glob.glob(f"{CGROUPS}/system.slice/system-svc*.slice/svc-*@*.service")
+    cgroups = {os.path.basename(folder): folder for folder in folders}
     start, before = time.monotonic(), {unit: _number(f"{one}/cpu.stat", "usage_usec") for unit, one in cgroups.items()}
-    time.sleep(SAMPLE_SECONDS if cgroups else 0)
+    running = {line["unit"] for line in listing() if line["sub"] == "running"}
+    used = {unit: memory(one) for unit, one in cgroups.items() if unit in running}
+    time.sleep(max(start + SAMPLE_SECONDS - time.monotonic(), 0) if used else 0)
     after = {unit: _number(f"{one}/cpu.stat", "usage_usec") for unit, one in cgroups.items()}
     seconds, found = time.monotonic() - start, {}
     for name in map(os.path.basename, glob.glob(f"{SERVICES}/*")):
-        own = [unit for unit in cgroups if unit.startswith(f"svc-{name}@")]
+        own = [unit for unit in used if unit.startswith(f"svc-{name}@")]
         found[name] = {
             "image": image(name),
             "running": len(own),
             "cpus": sum(max(after[unit] - before[unit], 0) / 1e6 / seconds for unit in own),
-            "bytes": sum(memory(cgroups[unit]) for unit in own),
+            "bytes": sum(used[unit] for unit in own),
         }
     return found
 
 
-def status(shown: str, etcd_port: str, vip: str = "") -> dict[str, Any]:
-    """Return the state of this host and its clusters. `shown` has UNIT:PACKAGE for each unit, with commas."""
+def status(shown: str, etcd_port: str, broker: str, vip: str = "") -> dict[str, Any]:
+    """Return the state of this host and its clusters.
+
+    `shown` has UNIT:PACKAGE for each unit, with commas. Only the host with the address `broker` lists the queues.
+    """
     packages = dict(one.split(":") for one in shown.split(","))
     started = enabled()
     with ThreadPoolExecutor(QUESTIONS_AT_ONCE) as pool:
@@ -333,11 +364,16 @@ def status(shown: str, etcd_port: str, vip: str = "") -> dict[str, Any]:
         def ask(*question: object) -> Future[Any]:
             return pool.submit(tell, *question)
 
-        answers: dict[str, Any] = {"services": ask(services), "units": ask(units, started, [*packages])}
+        listing = pool.submit(list_units).result
+        answers: dict[str, Any] = {
+            "services": ask(services, listing),
+            "units": ask(units, listing, started, [*packages]),
+        }
         answers |= {"updates": ask(updates), "restart": ask(restart), "memory_kills": ask(memory_kills)}
+        addresses = re.findall(r" inet ([\d.]+)", run("ip", "-4", "address"))
         answers["versions"] = known = versions(started, packages)
         answers["unconfigured"] = [store for store, file in STORES.items() if not os.path.exists(file)]
-        if "rabbitmq-server" in known:
+        if "rabbitmq-server" in known and broker in addresses:
             answers["rabbitmq"] = ask(rabbitmq)
         if "patroni" in known:
             answers["patroni"] = ask(patroni)
@@ -355,11 +391,12 @@ def status(shown: str, etcd_port: str, vip: str = "") -> dict[str, Any]:
             answers["own_valkeys"] = {
                 os.path.basename(one).partition(".")[0]: ask(own_valkey, one, spread) for one in glob.glob(OWN_VALKEYS)
             }
+        answers["stopped"] = tell(stopped)
         if os.path.exists(SINGLETONS):
             answers["singletons"] = ask(singletons)
         if os.path.exists(PUBLIC_CERTIFICATE):
             answers["public_certificate"] = ask(public_certificate)
-        answers["holds_vip"] = bool(vip) and vip in run("ip", "-4", "address", "show", "to", vip)
+        answers["holds_vip"] = vip in addresses
     return {name: _arrived(answer) for name, answer in answers.items()}
 
 
@@ -382,7 +419,18 @@ def database(name: str) -> dict[str, int] | None:
 
 def queues(vhost: str) -> dict[str, int]:
     """Return the number of messages in each queue of a virtual host."""
-    listed = run("rabbitmqctl", "list_queues", "--vhost", vhost, "--formatter", "json", "name", "messages")
+    with open(BROKER, encoding="utf-8") as file:
+        broker = json.load(file)
+    url = f"https://{broker['address']}:{broker['port']}/api/queues/{urllib.parse.quote(vhost, safe='')}"
+    login = base64.b64encode(f"{broker['user']}:{broker['password']}".encode()).decode()
+    listed = run(
+        *("curl", "-fsS", "--noproxy", "*", "--max-time", "10", "--cacert", broker["ca_file"], "--header", "@-"),
+        f"{url}?disable_stats=true&enable_queue_totals=true",
+        stdin=f"Authorization: Basic {login}",
+    )
+    # That list has no number for a stream. rabbitmqctl has, but needs more than a second to start.
+    if any("messages" not in one for one in json.loads(listed)):
+        listed = run("rabbitmqctl", "list_queues", "--vhost", vhost, "--formatter", "json", "name", "messages")
     return {one["name"]: one["messages"] for one in json.loads(listed)}
 
 
@@ -404,7 +452,7 @@ def service(name: str, *needs: str) -> dict[str, Any]:
     listed = json.loads(run("systemctl", "list-units", "--output=json", f"svc-{name}@*"))
     answers: dict[str, Any] = {"replicas": {re.split("[@.]", one["unit"])[1]: one["sub"] for one in listed}}
     answers["memory_kills"] = tell(memory_kills, name)
-    answers["image"] = image(name)
+    answers["image"], answers["stopped"] = image(name), tell(stopped)
     if glob.glob(f"/etc/systemd/system/svc-{name}.*.timer"):
         answers["schedules"] = tell(lambda: json.loads(run("/usr/local/lib/freehold/replicas/jobs.py", "list", name)))
     volumes = [need.removeprefix("volume:") for need in needs if need.startswith("volume:")]

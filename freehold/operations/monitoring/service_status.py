@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import json
 from dataclasses import asdict, dataclass, field
+from datetime import datetime
 from typing import Any
 
-from freehold.controller import resolved
+from freehold.controller import etcd_keys, resolved
 from freehold.controller.progress import console
 from freehold.errors import FAILED, NO_ANSWER
 from freehold.model.need import Need
@@ -14,14 +15,20 @@ from freehold.model.needs import own_needs, read_needs
 from freehold.model.section import Place
 from freehold.operations.monitoring import status, status_page
 
+STOPS = "/freehold/scaling/stopped/"
+
 
 @dataclass
 class ServiceStatus:
-    """What the hosts report of a service. `needs` has a line of text for each need."""
+    """What the hosts report of a service. `needs` has a line of text for each need.
+
+    `stopped` is None unless an operator has stopped it. It then has `at` and `by`, if etcd answers.
+    """
 
     service: str
     images: list[str]
     replicas: dict[str, dict[str, str]]
+    stopped: dict[str, str] | None = None
     needs: dict[str, str] = field(default_factory=dict)
     volumes: dict[str, str] = field(default_factory=dict)
     schedules: dict[str, str] = field(default_factory=dict)
@@ -53,6 +60,12 @@ def _last_run(run: dict[str, Any]) -> str:
     return f"{run['result']} on {run['host']}, started {status.utc(run['due'])}"
 
 
+def _stop(entry: dict[str, str]) -> str:
+    if not entry:
+        return "yes"
+    return f"by {entry['by'] or 'unknown'} at {status.utc(datetime.fromisoformat(entry['at']).timestamp())}"
+
+
 def _add_volume(found: ServiceStatus, name: str, answers: status.Answers) -> None:
     found.volumes[name] = "unknown"
     for host, one in ((host, part[name]) for host, part in _parts(answers, "volumes").items() if name in part):
@@ -74,6 +87,7 @@ def summarise(service: resolved.Service, answers: status.Answers) -> ServiceStat
         service.name,
         images=sorted({one["image"] for one in answers.values() if one.get("image")}),
         replicas={host: units for host, units in _parts(answers, "replicas").items() if units},
+        stopped={} if service.name in status.stopped(answers) else None,
         needs=_described(_needs(service), answers),
         memory_kills=status.memory_kills(answers),
         problems=[f"{host}: {one['problem']}" for host, one in answers.items() if one.get("problem")],
@@ -82,9 +96,9 @@ def summarise(service: resolved.Service, answers: status.Answers) -> ServiceStat
         f"{host}: replica {number} is {state}"
         for host, units in found.replicas.items()
         for number, state in units.items()
-        if state != "running"
+        if state != "running" and found.stopped is None
     ]
-    if not found.replicas and (service.replicas or service.is_scaled):
+    if not found.replicas and found.stopped is None and (service.replicas or service.is_scaled):
         found.problems.append("no replica runs")
     found.problems += [f"its {kind} does not answer" for kind, text in found.needs.items() if not text]
     for name in service.volumes:
@@ -104,8 +118,11 @@ def show(inventory: str, name: str, *, as_json: bool) -> int:
     service = resolved.service(inventory, name)
     own = {kind: need.name for kind, need in own_needs(_needs(service)).items()}
     asked = [*own.items(), *(("volume", one) for one in service.volumes)]
-    answers = status.ask(resolved.platform(inventory), "service", name, *map(":".join, asked))
+    platform = resolved.platform(inventory)
+    answers = status.ask(platform, "service", name, *map(":".join, asked))
     found = summarise(service, answers)
+    if found.stopped is not None:
+        found.stopped = json.loads((etcd_keys.below(platform, STOPS)[0] or {}).get(name, "{}"))
     if as_json:
         print(json.dumps({"healthy": not found.problems, **asdict(found)}, indent=2))
     else:
@@ -113,6 +130,7 @@ def show(inventory: str, name: str, *, as_json: bool) -> int:
         running = {host: sum(state == "running" for state in units.values()) for host, units in found.replicas.items()}
         lines = {
             "image": ", ".join(found.images),
+            **({} if found.stopped is None else {"stopped": _stop(found.stopped)}),
             "runners" if service.is_task else "replicas": ", ".join(
                 f"{count} on {host}" for host, count in running.items()
             ),

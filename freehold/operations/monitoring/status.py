@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Iterator, Mapping
+from collections import Counter
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 from subprocess import CompletedProcess
@@ -12,7 +13,7 @@ from typing import Any
 
 from freehold import files
 from freehold.controller import inventory_cache, resolved, ssh
-from freehold.controller.inventory_cache import Part, Variables
+from freehold.controller.inventory_cache import Part, Variables, on_first
 from freehold.controller.playbooks import InventoryError
 from freehold.errors import FAILED, NO_ANSWER
 from freehold.model import components
@@ -84,6 +85,7 @@ class Status:
     hosts: dict[str, Host]
     vip: str
     services: dict[str, Service] = field(default_factory=dict)
+    stopped: list[str] = field(default_factory=list)
     vip_hosts: list[str] = field(default_factory=list)
     leaders: dict[str, list[str]] = field(default_factory=dict)
     valkeys: dict[str, list[str]] = field(default_factory=dict)
@@ -125,7 +127,7 @@ UNUSED_STORES = Part(
     "unused-stores",
     ("unused",),
     lambda hosts: [store["name"] for one in hosts.values() for store in one["unused"]],
-    given={"unused": f"{{{{ topology_unused_stores if {resolved.IS_FIRST_APP_HOST} else [] }}}}"},
+    given={"unused": on_first("app", "topology_unused_stores")},
     has_services=True,
 )
 
@@ -134,17 +136,16 @@ def read(inventory: str) -> Status:
     """Return what the hosts of an inventory report."""
     try:
         # All parts at once, because one playbook evaluates those that are outdated.
-        settings, unused, *_ = inventory_cache.read(
+        settings, unused, listed, facts = inventory_cache.read(
             inventory, SETTINGS, UNUSED_STORES, resolved.SERVICES, resolved.PLATFORM
         )
-        services, problems = resolved.services(inventory), []
+        services, problems = resolved.Service.all_of(listed), []
     except InventoryError as error:
         # A mistake in the entry of one service must not hide the state of the platform.
-        settings, _ = inventory_cache.read(inventory, SETTINGS, resolved.PLATFORM)
+        settings, facts = inventory_cache.read(inventory, SETTINGS, resolved.PLATFORM)
         services, unused, problems = {}, STORES, [f"the services cannot be read: {error}"]
-    platform = resolved.platform(inventory)
-    words = (SHOWN_UNITS, str(platform.ports["etcd_client"]), platform.vip)
-    answers = ask(platform, "status", *filter(None, words))
+    platform = resolved.Platform.of(facts)
+    answers = _ask_status(platform)
     status = summarise(inventory, platform, answers, settings)
     status.services = {name: _service(service, answers) for name, service in services.items()}
     needed = [store for store in status.idle_stores if store not in unused]
@@ -152,11 +153,29 @@ def read(inventory: str) -> Status:
     return status
 
 
-def ask(platform: resolved.Platform, *words: str) -> Answers:
-    """Return what the probe answers on each host, or the `problem` why it does not."""
-    remote, probe = ssh.as_root("python3", "-I", "-", *words), PROBE.read_text(encoding="utf-8")
-    said = ssh.ask_all(platform.log_ins(), remote, probe, seconds=PROBE_SECONDS)
-    return {host: _answer(done) for host, done in said.items()}
+def _ask_status(platform: resolved.Platform) -> Answers:
+    """Return the answers of all hosts. A list of the queues is work for all brokers, so at first only one is asked."""
+    brokers = platform.group("rabbitmq")
+    first = platform.hosts[brokers[0]].address if brokers else "none"
+    words = (SHOWN_UNITS, str(platform.ports["etcd_client"]), first, platform.vip)
+    answers = ask(platform, "status", *filter(None, words))
+    if not list(_each(answers, "rabbitmq")):
+        others = [
+            host
+            for host in brokers
+            if (answer := answers.get(host, {})).get("versions", {}).get("rabbitmq-server")
+            and "rabbitmq" not in (*answer, *answer["unconfigured"])
+        ]
+        for host, answer in ask(platform, "rabbitmq", only=others).items() if others else ():
+            answers[host]["rabbitmq"] = answer.get("rabbitmq", answer.get("problem"))
+    return answers
+
+
+def ask(platform: resolved.Platform, *words: str, only: Collection[str] = ()) -> Answers:
+    """Return what the probe answers on each host, or `only` on some, or the `problem` why it does not."""
+    remote, probe = ssh.as_root("python3", "-I", "-S", "-", *words), PROBE.read_text(encoding="utf-8")
+    log_ins = {host: log_in for host, log_in in platform.log_ins().items() if host in only or not only}
+    return {host: _answer(done) for host, done in ssh.ask_all(log_ins, remote, probe, seconds=PROBE_SECONDS).items()}
 
 
 def summarise(inventory: str, platform: resolved.Platform, answers: Answers, settings: Mapping[str, Any]) -> Status:
@@ -165,6 +184,7 @@ def summarise(inventory: str, platform: resolved.Platform, answers: Answers, set
         inventory,
         hosts={host: _host(known, answers.get(host, {})) for host, known in platform.hosts.items()},
         vip=platform.vip,
+        stopped=stopped(answers),
         vip_hosts=[host for host, answer in answers.items() if answer.get("holds_vip")],
         replicas=_counts(answers, "service", "freehold_replicas_ready", "freehold_replicas"),
         tiers=_counts(answers, "tier", "freehold:hosts_present", "freehold_hosts"),
@@ -188,9 +208,16 @@ def summarise(inventory: str, platform: resolved.Platform, answers: Answers, set
         f"{name}: {unit} is {state}"
         for name, host in status.hosts.items()
         for unit, state in host.units.items()
-        if state not in RUNNING
+        if state not in RUNNING and not unit.startswith(tuple(f"svc-{one}@" for one in status.stopped))
     ]
     return status
+
+
+def stopped(answers: Answers) -> list[str]:
+    """Return the services that most hosts know as stopped. A host that cannot reach etcd may have an old list."""
+    lists = list(_each(answers, "stopped"))
+    hosts = Counter(name for names in lists for name in names)
+    return sorted(name for name, count in hosts.items() if 2 * count > len(lists))
 
 
 def memory_kills(answers: Answers) -> list[str]:
@@ -330,7 +357,8 @@ def _add_singletons(status: Status, answers: Answers) -> None:
     for host, answer in answers.items():
         for found in _each({host: answer}, "singletons"):
             for name, has_lock in found.items():
-                status.singletons.setdefault(name, []).extend([host] * has_lock)
+                if name not in status.stopped:
+                    status.singletons.setdefault(name, []).extend([host] * has_lock)
     for name, hosts in status.singletons.items():
         status.problems += _unless_one(f"singleton {name}", hosts)
 

@@ -45,7 +45,7 @@ def _print(found: Status, *, versions: bool) -> None:
     _lines({"alerts that fire": "unknown" if found.alerts is None else ", ".join(found.alerts)})
     if not (found.problems or found.memory_kills or found.alerts):
         print("All is healthy, and no alert fires.")
-    services = [_service(name, one) for name, one in found.services.items()]
+    services = [_service(name, one, is_stopped=name in found.stopped) for name, one in found.services.items()]
     _table(("service", "address", "version", "replicas", "CPU", "memory"), services)
     hosts = [
         (name, host.zone, host.address, "up" if host.up else "down", " ".join(filter(host.groups.__contains__, TIERS)))
@@ -62,7 +62,7 @@ def _print(found: Status, *, versions: bool) -> None:
         _lines({"  groups": " ".join(host.groups), "  versions": packages})
 
 
-def _service(name: str, service: Service) -> tuple[str, ...]:
+def _service(name: str, service: Service, *, is_stopped: bool) -> tuple[str, ...]:
     """Return a row. An image with a digest has its start as the version, and another one its tag."""
     versions = [
         image.rpartition(":")[2][:DIGEST_CHARACTERS] if "@" in image else image.rpartition("/")[2].rpartition(":")[2]
@@ -70,6 +70,8 @@ def _service(name: str, service: Service) -> tuple[str, ...]:
     ]
     used = (f"{service.cpus:.0%}", f"{service.memory_mb} MB") if service.replicas else ("-", "-")
     replicas = str(service.replicas) if service.kind == "service" else service.kind
+    if is_stopped:
+        replicas = f"{service.replicas}, stopping" if service.replicas else "stopped"
     return (name, " ".join(service.addresses) or "-", " ".join(versions) or "-", replicas, *used)
 
 
@@ -77,6 +79,7 @@ def _details(found: Status) -> dict[str, str]:
     data_hosts = sum("postgres" in host.groups for host in found.hosts.values())
     leaders = {name: ", ".join(hosts) or "none" for name, hosts in found.leaders.items()}
     updates = ", ".join(f"{name} {host.updates}" for name, host in found.hosts.items() if host.updates)
+    scaled = (f"{name} {count}" for name, count in found.replicas.items() if name not in found.stopped)
     return {
         "virtual IP": found.vip and f"{found.vip} on {', '.join(found.vip_hosts) or 'no host'}",
         "PostgreSQL primary": leaders["postgresql"],
@@ -86,7 +89,7 @@ def _details(found: Status) -> dict[str, str]:
         **{f"Valkey of {name}": ", ".join(hosts) or "none" for name, hosts in found.valkeys.items()},
         "RabbitMQ queues": ", ".join(sorted(f"{queue} {host}" for queue, host in found.queues.items())) or "none",
         "not started": ", ".join(found.idle_stores),
-        "replicas by load": ", ".join(f"{name} {count}" for name, count in found.replicas.items()),
+        "replicas by load": ", ".join(scaled),
         "singletons": ", ".join(f"{name} {'+'.join(hosts) or 'nowhere'}" for name, hosts in found.singletons.items()),
         "hosts by load": ", ".join(f"{name} {count}" for name, count in found.tiers.items()),
         "alert receivers": ", ".join(found.alert_receivers) or NO_RECEIVERS,

@@ -19,6 +19,7 @@ import rich_click as click
 from freehold import cli
 from freehold.commands.command import Command
 from freehold.commands.lab import lab
+from freehold.controller import etcd_keys
 from freehold.controller.hints import MAKE, hint
 from freehold.controller.progress import CommandError, Phase
 from freehold.errors import FAILED, WrongValueError
@@ -218,7 +219,7 @@ RECORD: dict[str, Any] = {
 }
 
 
-@pytest.mark.parametrize("status", [0, history.NO_LOGIN])
+@pytest.mark.parametrize("status", [0, etcd_keys.NO_LOGIN])
 def test_history_is_read_by_people_and_programs(
     status: int, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 import subprocess
-from dataclasses import replace
+import time
+from dataclasses import asdict, replace
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -14,10 +16,10 @@ import pytest
 import yaml
 
 from freehold import paths
-from freehold.controller import prerequisites, resolved
+from freehold.controller import etcd_keys, inventory_cache, prerequisites, resolved
 from freehold.controller.progress import phase
 from freehold.dev import checks
-from freehold.operations.monitoring import probe, status, status_page
+from freehold.operations.monitoring import probe, service_status, status, status_page
 
 # By series; hosts report what is theirs, and both autoscalers the same.
 SEEN = {
@@ -144,23 +146,35 @@ def test_the_probe_adds_up_the_running_replicas(tmp_path: Path, monkeypatch: pyt
     units = {"blog@1": "running", "blog@2": "running", "blog@3": "auto-restart", "blog-web@1": "running"}
     for unit in units:
         (tmp_path / "services" / unit.partition("@")[0]).mkdir(parents=True, exist_ok=True)
-        (tmp_path / unit).mkdir()
+        (cgroup := tmp_path / f"system.slice/system-svc_shared.slice/svc-{unit}.service").mkdir(parents=True)
         for name, text in {"memory.current": "900", "memory.stat": "active_file 1\ninactive_file 200"}.items():
-            (tmp_path / unit / name).write_text(text)
+            (cgroup / name).write_text(text)
     (tmp_path / "svc-blog@.container").write_text("[Container]\nImage=registry:5443/blog@sha256:1\n")
-    shown = [f"Id=svc-{unit}.service\nSubState={state}\nControlGroup=/{unit}" for unit, state in units.items()]
-    monkeypatch.setattr(probe, "run", lambda *_: "\n\n".join(shown))
     for name, folder in {"CGROUPS": tmp_path, "QUADLETS": tmp_path, "SERVICES": tmp_path / "services"}.items():
         monkeypatch.setattr(probe, name, str(folder))
-    clock = iter([10.0, 12.0])
-    spend = (tmp_path / "blog@1/cpu.stat").write_text
+    clock = iter([10.0, 10.1, 12.0])
+    spend = (cgroup.parent / "svc-blog@1.service/cpu.stat").write_text
     monkeypatch.setattr(
         probe, "time", SimpleNamespace(monotonic=clock.__next__, sleep=lambda _: spend("usage_usec 500000"))
     )
-    assert probe.services() == {
+    assert probe.services(lambda: [{"unit": f"svc-{unit}.service", "sub": sub} for unit, sub in units.items()]) == {
         "blog": {"image": "blog@sha256:1", "running": 2, "cpus": 0.25, "bytes": 1400},
         "blog-web": {"image": "", "running": 1, "cpus": 0, "bytes": 700},
     }
+
+
+def test_systemd_is_asked_only_about_replicas_that_may_be_crashing(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    states = {"svc-old@1": "running", "svc-new@1": "running", "svc-waits@1": "auto-restart", "svc-unknown@1": "running"}
+    for unit, age in {"svc-old@1": 3600, "svc-new@1": 5, "svc-waits@1": 3600}.items():
+        (tmp_path / unit).symlink_to("0123")
+        os.utime(tmp_path / unit, (time.time() - age,) * 2, follow_symlinks=False)
+    shown = f"Id={{}}\nNRestarts=3\nExecMainStartTimestampMonotonic={time.monotonic_ns() // 1000}"
+    monkeypatch.setattr(probe, "INVOCATION", f"{tmp_path}/{{}}")
+    monkeypatch.setattr(probe, "run", lambda *words: "\n\n".join(map(shown.format, words[3:])))
+    found = probe.crashing([{"unit": unit, "sub": sub} for unit, sub in (states | {"etcd": "start"}).items()])
+    assert found == dict.fromkeys(list(states)[1:], "crashing (3 restarts)")
 
 
 def test_programs_get_what_the_reference_promises(
@@ -263,6 +277,70 @@ def test_only_stores_of_the_inventory_are_missed() -> None:
     assert len(summarise(answers).problems) == 3
     without = replace(HOSTS, hosts=HOSTS.hosts | {"data1": replace(HOSTS.hosts["data1"], groups=[])})
     assert summarise(answers, without).problems == []
+
+
+@pytest.mark.parametrize(("lists", "is_stopped"), [([["shop"], "OSError: no file"], True), ([["shop"], []], False)])
+def test_a_stopped_service_is_no_problem(
+    lists: list[object], is_stopped: bool, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """Unless too few hosts know of the stop. shop-web is another service."""
+    idle = {"singletons": {"shop": False}, "units": {"svc-shop@1": "inactive"}, "replicas": {"1": "dead"}}
+    answers = {host: ANSWERS[host] | idle | {"stopped": names} for host, names in zip(ANSWERS, lists, strict=True)}
+    found = summarise(answers)
+    found.services = {"shop": status.Service("service", [], ["shop:2"], 0, 0, 0)}
+    monkeypatch.setattr(status, "read", lambda _: found)
+    assert status_page.show("lab") == (not is_stopped)
+    assert ("\nshop     -        2        stopped   -    -\n" in capsys.readouterr().out) == is_stopped
+    answers["ops1"]["units"] = {"svc-shop-web@1": "failed"}
+    assert "ops1: svc-shop-web@1 is failed" in summarise(answers).problems
+
+    shop = resolved.Service("shop", "", 1, "app", [], 1, False, True, False, False, {}, [], [])
+    stop = json.dumps({"at": "2027-01-05T11:30:00.000+00:00", "by": "ada"})
+    monkeypatch.setattr(resolved, "service", lambda *_: shop)
+    monkeypatch.setattr(resolved, "platform", lambda _: HOSTS)
+    monkeypatch.setattr(status, "ask", lambda *_: answers)
+    monkeypatch.setattr(etcd_keys, "below", lambda *_: ({"shop": stop}, {}))
+    assert service_status.show("lab", "shop", as_json=False) == (not is_stopped)
+    assert ("stopped   by ada at 2027-01-05 11:30 UTC" in capsys.readouterr().out) == is_stopped
+
+
+@pytest.mark.parametrize(("listed", "messages"), [({"name": "mails", "messages": 1}, 1), ({"name": "mails"}, 2)])
+def test_rabbitmqctl_starts_only_for_a_stream(
+    listed: dict[str, object], messages: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    broker = {"address": "192.0.2.12", "port": 15671, "user": "monitor", "password": "p", "ca_file": "ca.crt"}
+    (file := tmp_path / "spread.json").write_text(json.dumps(broker))
+    printed = {"curl": listed, "rabbitmqctl": {"name": "mails", "messages": 2}}
+    monkeypatch.setattr(probe, "BROKER", str(file))
+    monkeypatch.setattr(probe, "run", lambda program, *_, **__: json.dumps([printed[program]]))
+    assert probe.queues("shop") == {"mails": messages}
+
+
+def test_the_probe_reads_which_services_are_stopped(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(probe, "REMEMBERED", str(file := tmp_path / "replicas.json"))
+    for content, names in (({"replicas": {}}, []), ({"stopped": ["shop"]}, ["shop"])):
+        file.write_text(json.dumps(content))
+        assert probe.stopped() == names
+
+
+@pytest.mark.parametrize(
+    "first", [{"rabbitmq": []}, {"rabbitmq": "no answer"}, {"problem": "does not answer over SSH"}]
+)
+def test_other_brokers_list_the_queues_only_if_the_first_cannot(
+    first: dict[str, Any], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    platform = replace(HOSTS, hosts=dict.fromkeys(("data1", "data2"), HOSTS.hosts["data1"]))
+    facts = [{}, [], [], asdict(platform)]
+    second: dict[str, Any] = {"versions": {"rabbitmq-server": "4.0.5"}, "unconfigured": []}
+
+    def ask(_: object, what: str, *__: str, only: list[str] | None = None) -> status.Answers:
+        assert only == (None if what == "status" else ["data2"])
+        return {"data2": ANSWERS["data1"]} if only else {"data1": first, "data2": second}
+
+    monkeypatch.setattr(inventory_cache, "read", lambda *_: facts)
+    monkeypatch.setattr(status, "ask", ask)
+    queues = status.read("lab").queues
+    assert ("rabbitmq" in second, bool(queues)) == (first.get("rabbitmq") != [],) * 2
 
 
 def test_no_answer_at_all_has_its_own_exit_status() -> None:
