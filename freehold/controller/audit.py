@@ -6,7 +6,7 @@ import getpass
 import os
 import shlex
 
-from freehold.controller import playbooks, ssh
+from freehold.controller import resolved, ssh
 
 TAG = "freehold-audit"
 
@@ -23,5 +23,5 @@ def record(inventory: str, event: str) -> None:
         NoAnswerError: no host has the line.
     """
     write = shlex.join(["sudo", "logger", "--tag", TAG, f"{TAG} {event} by={operator()}"])
-    if all(ssh.ask(log_in, write).returncode for log_in in playbooks.log_ins(inventory, "all").values()):
+    if all(ssh.ask(log_in, write).returncode for log_in in resolved.platform(inventory).log_ins().values()):
         raise ssh.no_answer("No host answers over SSH, so none can record this.")

@@ -11,7 +11,7 @@ from contextlib import ExitStack, contextmanager
 from ipaddress import IPv4Network, ip_address
 from urllib.parse import urlsplit
 
-from freehold.controller import playbooks, secrets, tunnel
+from freehold.controller import resolved, secrets, tunnel
 from freehold.controller.servers import is_private
 from freehold.errors import NoAnswerError
 
@@ -44,7 +44,7 @@ def proxy(inventory: str, url: str) -> Iterator[str]:
         yield ""
         return
     failures = []
-    for log_in in playbooks.log_ins(inventory, "edge").values():
+    for log_in in resolved.platform(inventory).own_log_ins("edge").values():
         with ExitStack() as stack:
             try:
                 local = stack.enter_context(tunnel.to(log_in, address, urlsplit(url).port or HTTPS, as_proxy=True))

@@ -13,11 +13,12 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from freehold import paths
-from freehold.controller import playbooks, specs
+from freehold.controller import specs
 from freehold.controller.hints import hint
 from freehold.controller.playbooks import InventoryError
 from freehold.controller.progress import console
-from freehold.cost.prices import DEFAULT_REGION, FILE, MILLION, Item, Prices, declared, region_of
+from freehold.cost import fleet
+from freehold.cost.prices import DEFAULT_REGION, FILE, MILLION, Item, Prices, region_of
 
 TIERS = ("edge", "ops", "data", "app", "replica", "shard", "broker")
 CONTROLLER = "controller"
@@ -116,11 +117,7 @@ def hosts(inventory: str, prices: Prices) -> list[Host]:
 
     Raises InventoryError where one cannot be priced.
     """
-    asked = playbooks.variables(
-        *(declared(inventory), "all", "group_names", "zone", "fleet_tier", "aws_instance_type", "fleet_volumes"),
-        *("memory_mb", "cpus", "fleet_aws_disk_gb", "fleet_aws_nat_gateways", "fleet_aws_controller"),
-        *("fleet_aws_app", "fleet_aws_snapshot_days"),
-    )
+    asked = fleet.hosts(inventory)
     common = next(iter(asked.values()))
     found = []
     for name, said in sorted(asked.items()):

@@ -19,9 +19,9 @@ from typing import Any
 import yaml
 
 from freehold import files, paths
-from freehold.controller import playbooks
 from freehold.controller.playbooks import InventoryError
 from freehold.controller.progress import console
+from freehold.cost import fleet
 from freehold.errors import UserError
 
 FILE = Path(__file__).with_name("prices.yml")
@@ -98,14 +98,9 @@ class Prices:
         return float(self.entries[item.price]["usd"]) * item.quantity
 
 
-def declared(inventory: str) -> str:
-    """Return the part of an inventory that Ansible can read without credentials for AWS."""
-    return f"{inventory}/hosts.yml" if any(paths.inventory(inventory).glob("*.aws_ec2.yml")) else inventory
-
-
 def region_of(inventory: str) -> str:
     """Return the `fleet_aws_region` of an inventory, or the default region if it has none."""
-    hosts = playbooks.variables(declared(inventory), "all", "fleet_aws_region")
+    hosts = fleet.hosts(inventory)
     regions = sorted({str(host["fleet_aws_region"]) for host in hosts.values() if host["fleet_aws_region"]})
     if len(regions) > 1:
         raise InventoryError(f"fleet_aws_region must be the same for all hosts (it is {' and '.join(regions)}).")

@@ -6,15 +6,42 @@ import json
 import ssl
 import urllib.error
 import urllib.parse
+from collections.abc import Mapping
 from pathlib import Path
+from typing import Any
 
-from freehold.controller import playbooks, site_proxy
+from freehold.controller import site_proxy, vault_secrets
 from freehold.controller.hints import hint
+from freehold.controller.inventory_cache import Part, Variables, first_with, on_first
 from freehold.errors import UserError
+
+SECRET = "keycloak_smoke_secret"  # noqa: S105  (the name of a variable)
 
 
 class TokenError(UserError):
     """The identity provider gave no token; the message says why."""
+
+
+def _identity_host(hosts: Variables) -> Mapping[str, Any]:
+    return first_with(hosts, "resolved_issuer", "identity")
+
+
+def _issuer(hosts: Variables) -> dict[str, Any]:
+    found = _identity_host(hosts)
+    authority = Path(found["topology_state_dir"], "pki", "ca.crt")
+    return {
+        "url": found["resolved_issuer"],
+        "authority": str(authority),
+        "has_shop": bool(found["topology_application"]),
+    }
+
+
+ISSUER = Part(
+    "issuer",
+    ("resolved_issuer", "topology_state_dir", "topology_application", SECRET),
+    _issuer,
+    given={"resolved_issuer": on_first("identity", "topology_issuer")},
+)
 
 
 def access_token(inventory: str) -> str:
@@ -23,13 +50,13 @@ def access_token(inventory: str) -> str:
     Raises:
         TokenError: the identity provider does not answer, or refuses.
     """
-    names = ("topology_issuer", "topology_state_dir", "keycloak_smoke_secret", "topology_application")
-    found = playbooks.first(inventory, "identity", *names)
-    if not found["topology_application"]:
+    issuer, secret = vault_secrets.read(
+        inventory, ISSUER, lambda hosts: _identity_host(hosts)[SECRET], lambda _, vault: vault.get(SECRET, "")
+    )
+    if not issuer["has_shop"]:
         raise TokenError(f"This token is for the sample shop, and sample_shop_enabled is false in {inventory}.")
-    authority = Path(found["topology_state_dir"], "pki", "ca.crt")
-    with site_proxy.proxy(inventory, found["topology_issuer"]) as proxy:
-        return request(found["topology_issuer"], authority, "smoke", found["keycloak_smoke_secret"], proxy)
+    with site_proxy.proxy(inventory, issuer["url"]) as proxy:
+        return request(issuer["url"], Path(issuer["authority"]), "smoke", secret, proxy)
 
 
 def trust(authority: Path) -> ssl.SSLContext:

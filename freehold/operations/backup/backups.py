@@ -2,23 +2,20 @@
 
 from __future__ import annotations
 
-import errno
 import json
-import os
-import shlex
 import time
 from collections.abc import Iterable
 from dataclasses import asdict
 from datetime import UTC, datetime
-from pathlib import Path
 from typing import Any
 
 from rich.filesize import decimal
 from rich.table import Table
 
 from freehold import paths
-from freehold.controller import playbooks
+from freehold.controller import inventory_cache, playbooks, resolved, ssh
 from freehold.controller.hints import hint
+from freehold.controller.inventory_cache import Part, Variables
 from freehold.controller.progress import console, notes, phase
 from freehold.errors import FAILED, UserError
 from freehold.operations.backup import recovery_sheet, service_volumes
@@ -26,35 +23,63 @@ from freehold.operations.backup.backup_protection import Protection, State
 from freehold.operations.backup.recovery_sheet import Sheet
 
 PROGRAM = "/usr/local/sbin/freehold-backup"
+NOT_INSTALLED = 127
+# These commands end quickly, so they use the shared connection.
+QUICK = ("list", "protection")
+
+
+def _settings(hosts: Variables) -> dict[str, Any]:
+    found = next((one for one in hosts.values() if "postgres" in one["group_names"]), None)
+    if found is None:
+        raise playbooks.NoHostError("The inventory has no host postgres.")
+    return {
+        "hosts": found["topology_backup_hosts"],
+        "has_offsite": bool(found["backup_offsite"]),
+        "has_sftp": Sheet.of("", found).has_sftp,
+        "gap": recovery_sheet.gap(found),
+    }
+
+
+SETTINGS = Part("backups", ("group_names", *recovery_sheet.VARIABLES), _settings)
 
 
 class Backups:
-    """The backups of an inventory."""
+    """The backups of an inventory. `gap` is why they would not survive the loss of all hosts, or an empty text."""
 
     def __init__(self, inventory: str) -> None:
-        self.inventory = inventory
-        self.variables = playbooks.first(inventory, "postgres[0]", "groups", *recovery_sheet.VARIABLES)
-        self.hosts: list[str] = self.variables["topology_backup_hosts"]
-        self.with_registries = sorted({*self.hosts, *self.variables["groups"].get("registry", [])})
-        self.state = Path(os.path.normpath(self.variables["topology_state_dir"]))
+        settings, platform = inventory_cache.read(inventory, SETTINGS, resolved.PLATFORM)
+        self.inventory, self._platform = inventory, resolved.Platform.of(platform)
+        self.hosts: list[str] = settings["hosts"]
+        self.has_offsite: bool = settings["has_offsite"]
+        self.has_sftp: bool = settings["has_sftp"]
+        self.gap: str = settings["gap"]
+        self.with_registries = sorted({*self.hosts, *self._platform.group("registry")})
+        self.state = self._platform.state
         if not self.hosts:
             raise UserError(f"Backups: {recovery_sheet.OFF}")
 
+    def sheet(self) -> Sheet:
+        """Return the recovery sheet. It has secrets, so this runs a playbook."""
+        return Sheet.of(self.inventory, playbooks.first(self.inventory, "postgres[0]", *recovery_sheet.VARIABLES))
+
     def ask(self, hosts: Iterable[str], *words: str) -> tuple[dict[str, Any], list[str]]:
         """Return what the program answered on each host, and the errors of the other hosts."""
-        said = playbooks.ask(self.inventory, ",".join(hosts), "ansible.builtin.command", shlex.join([PROGRAM, *words]))
-        for answer in said.values():
-            if answer.get("rc") == errno.ENOENT and not answer.get("stderr"):
-                answer["msg"] = f"backups are not installed. Run {hint('converge', inventory=self.inventory)}"
-        answers = {host: json.loads(answer["stdout"]) for host, answer in said.items() if answer.get("rc") == 0}
-        errors = [
-            f"{host}: {said[host].get('stderr') or said[host].get('msg')}" for host in said if host not in answers
-        ]
+        log_ins = self._platform.log_ins() if words[0] in QUICK else self._platform.own_log_ins()
+        remote = f"test -e {PROGRAM} || exit {NOT_INSTALLED}; {ssh.as_root(PROGRAM, *words)}"
+        answers, errors = {}, []
+        for host, done in ssh.ask_all({host: log_ins[host] for host in hosts}, remote).items():
+            if not done.returncode:
+                # The login's shell may print a greeting first.
+                answers[host] = json.loads(done.stdout.splitlines()[-1])
+            elif done.returncode == NOT_INSTALLED:
+                errors.append(f"{host}: backups are not installed. Run {hint('converge', inventory=self.inventory)}")
+            else:
+                errors.append(f"{host}: {done.stderr.strip() or ssh.last_words(done)}")
         return answers, errors
 
     def protection(self) -> Protection:
         """Return whether the off-site storage keeps what a host deletes. The first host that answers tests it."""
-        if not self.variables["backup_offsite"]:
+        if not self.has_offsite:
             return Protection(State.UNPROTECTED, "there is no off-site storage")
         for host in self.hosts:
             if found := self.ask([host], "protection")[0].get(host):
@@ -79,11 +104,10 @@ def make(inventory: str, *, test: bool) -> None:
             errors = _test(backups)
     if errors:
         raise UserError("\n".join(errors))
-    if backups.variables["backup_offsite"]:
+    if backups.has_offsite:
         print(backups.protection())
-    gap = recovery_sheet.gap(backups.variables)
-    print(f"Backups are {gap or 'complete.'}")
-    if gap == recovery_sheet.UNCONFIRMED:
+    print(f"Backups are {backups.gap or 'complete.'}")
+    if backups.gap == recovery_sheet.UNCONFIRMED:
         write_sheet(backups)
 
 
@@ -113,9 +137,9 @@ def _test(backups: Backups) -> list[str]:
 
 def write_sheet(backups: Backups) -> None:
     """Write the recovery sheet, and explain how to confirm it."""
-    if not backups.variables["backup_offsite"]:
+    if not backups.has_offsite:
         raise UserError("There is no recovery sheet without off-site storage. See docs/how-to/backups.md.")
-    file = Sheet.of(backups.inventory, backups.variables).write(backups.state)
+    file = backups.sheet().write(backups.state)
     print(f"Copy {paths.short(file)} to a safe place outside of this machine and the servers.")
     print(f"Then run, with the code in its last line: {hint('backup', confirm='CODE', inventory=backups.inventory)}")
 
@@ -123,7 +147,7 @@ def write_sheet(backups: Backups) -> None:
 def confirm(inventory: str, code: str) -> None:
     """Record that the user has the recovery sheet."""
     backups = Backups(inventory)
-    Sheet.of(inventory, backups.variables).confirm(backups.state, code)
+    backups.sheet().confirm(backups.state, code)
     print("The recovery sheet is confirmed, and its file on this machine is deleted.")
 
 
@@ -144,7 +168,7 @@ def show(inventory: str, *, as_json: bool) -> int:
     folders = {host: answer["folders"] for host, answer in answers.items() if answer["folders"]}
     # A host that has not been converged since an upgrade lists none.
     databases = {one["name"]: one["bytes"] for answer in answers.values() for one in answer.get("databases", [])}
-    gap, protection = recovery_sheet.gap(backups.variables), backups.protection()
+    gap, protection = backups.gap, backups.protection()
     if as_json:
         shown = {"complete": not gap, "protection": asdict(protection), "places": places, "folders": folders}
         print(json.dumps(shown | {"databases": databases}, indent=2))
@@ -154,7 +178,7 @@ def show(inventory: str, *, as_json: bool) -> int:
             print(f"Restores and upgrades have left on {host}: {', '.join(found)}")
         for name, size in databases.items():
             print(f"A restore has left the database {name} ({decimal(size)})")
-        if backups.variables["backup_offsite"]:
+        if backups.has_offsite:
             print(protection)
         if gap:
             print(f"Backups are {gap}")

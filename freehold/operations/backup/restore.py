@@ -50,7 +50,7 @@ def confirmed(inventory: str, given: str, warning: str) -> str:
 
 def _backups(inventory: str, place: str) -> Backups:
     backups = Backups(inventory)
-    if place == "offsite" and not backups.variables["backup_offsite"]:
+    if place == "offsite" and not backups.has_offsite:
         raise WrongValueError("place", "must be buckets, because backup_offsite is not set")
     return backups
 

@@ -12,12 +12,12 @@ from dataclasses import asdict, dataclass
 from ipaddress import ip_network
 from typing import Any
 
-from freehold.controller import playbooks, site_proxy
+from freehold.controller import inventory_cache, resolved, site_proxy, ssh
+from freehold.controller.inventory_cache import Part
 from freehold.controller.progress import console
 from freehold.errors import FAILED, NO_ANSWER, UserError
-from freehold.operations.backup import recovery_sheet
+from freehold.operations.backup import backups
 from freehold.operations.backup.backup_protection import State
-from freehold.operations.backup.backups import Backups
 from freehold.operations.monitoring import status
 
 PAGE = "docs/how-to/go-live.md"
@@ -29,10 +29,10 @@ BOOTED = "systemctl show --property=UserspaceTimestamp --value --timestamp=unix;
 SNAPSHOTS = "SFTP cannot show this. Check that its server makes snapshots that the user of the backups cannot delete"
 QUOTAS = ("patroni_default_quota_mb", "swift_default_quota_mb", "rabbitmq_queue_quota_mb")
 VARIABLES = (
-    *("fleet_provider", "topology_url", "topology_tier_networks", "topology_application", "base_automatic_updates"),
+    *("fleet_provider", "topology_tier_networks", "topology_application", "base_automatic_updates"),
     *("haproxy_ban_after", "keycloak_sign_up", "keycloak_operators_second_factor", "keycloak_own_audiences"),
     *QUOTAS,
-    *("address", "zone", "group_names", "topology_vip", *status.SETTINGS.variables),
+    *("zone", "group_names", "alertmanager_receivers", status.SWITCH),
 )
 
 Hosts = Mapping[str, Mapping[str, Any]]
@@ -56,16 +56,20 @@ class Check:
         return f"check: {self.name}: {self.by_hand}" if self.by_hand else f"ok:    {self.name}"
 
 
+CHECKS = Part("go-live", VARIABLES, lambda hosts: [asdict(check) for check in of_inventory(hosts)])
+
+
 def show(inventory: str, *, as_json: bool) -> int:
     """Print the result of each check, and return the exit status."""
-    hosts = playbooks.variables(inventory, "all", *VARIABLES)
-    found, first = status.read(inventory), next(iter(hosts.values()))
+    settings, of_backups, facts = inventory_cache.read(inventory, CHECKS, backups.SETTINGS, resolved.PLATFORM)
+    found, platform = status.read(inventory), resolved.Platform.of(facts)
     checks = [
         Check("health", "; ".join([*found.problems, *(f"the alert {name} fires" for name in found.alerts or [])])),
-        Check("certificate", _certificate(inventory, first["topology_url"])),
-        *_backups(inventory, first),
-        Check("reboot", _reboots(inventory)),
-        *of_inventory(hosts),
+        Check("certificate", _certificate(inventory, platform.url)),
+        Check("backups", of_backups["gap"]),
+        *_backups(backups.Backups(inventory) if of_backups["hosts"] else None),
+        Check("reboot", _reboots(platform)),
+        *(Check(**check) for check in settings),
     ]
     is_ready = not any(check.problem for check in checks)
     if as_json:
@@ -158,32 +162,32 @@ def refusal(url: str, proxy: str = "") -> str:
     return ""
 
 
-def _backups(inventory: str, variables: Mapping[str, Any]) -> list[Check]:
-    gap = recovery_sheet.gap(variables)
+def _backups(made: backups.Backups | None) -> list[Check]:
     untested = unprotected = "backups are off"
     by_hand = ""
-    if variables["topology_backup_hosts"]:
-        backups = Backups(inventory)
-        answers, errors = backups.ask(backups.hosts, "list")
+    if made:
+        answers, errors = made.ask(made.hosts, "list")
         tested: dict[str, float] = {}
         for answer in answers.values():
             tested |= {name: max(place["tested"], tested.get(name, 0)) for name, place in answer["places"].items()}
         old = [name for name, moment in tested.items() if time.time() - moment > TESTED_HOURS * 3600]
         advice = f"none from {', '.join(old)} in the last {TESTED_HOURS} hours. Run `freehold backup --test`"
         untested = advice if old else "" if tested else "; ".join(errors)
-        if recovery_sheet.Sheet.of(inventory, variables).has_sftp:
+        if made.has_sftp:
             unprotected, by_hand = "", SNAPSHOTS
         else:
-            protection = backups.protection()
+            protection = made.protection()
             unprotected = "" if protection.state is State.PROTECTED else str(protection)
-    return [Check("backups", gap), Check("tested restore", untested), Check("protected backups", unprotected, by_hand)]
+    return [Check("tested restore", untested), Check("protected backups", unprotected, by_hand)]
 
 
-def _reboots(inventory: str) -> str:
+def _reboots(platform: resolved.Platform) -> str:
     """Return the hosts that have not shown that the platform starts by itself."""
     lacking = []
-    for host, answer in sorted(playbooks.ask(inventory, "all", "ansible.builtin.shell", BOOTED).items()):
-        times = [int(word.removeprefix("@")) for word in answer["stdout"].split()] if answer.get("rc") == 0 else []
+    for host, done in ssh.ask_all(platform.log_ins(), ssh.as_root("sh", "-c", BOOTED)).items():
+        # The login's shell may print a greeting first.
+        words = [] if done.returncode else [word.removeprefix("@") for word in done.stdout.split()[-2:]]
+        times = [int(word) for word in words if word.isdecimal()]
         if len(times) != 2 or times[0] < times[1]:
             lacking.append(host)
     return f"none since the installation on {', '.join(lacking)}. Run `freehold update --reboot`" if lacking else ""

@@ -4,13 +4,19 @@ from __future__ import annotations
 
 import json
 
-from freehold.controller import audit, playbooks, ssh
+from freehold.controller import audit, inventory_cache, playbooks, resolved, ssh
 from freehold.controller.progress import notes, print_columns
 from freehold.errors import UserError, WrongValueError
 
 
 def matrix(inventory: str) -> list[dict[str, str]]:
     """Return the rows that follow from an inventory."""
+    return inventory_cache.of_playbook(
+        inventory, "access", lambda: (_rows(inventory), resolved.platform(inventory).state_dir)
+    )
+
+
+def _rows(inventory: str) -> list[dict[str, str]]:
     answers = playbooks.answers(inventory, "all", "access").values()
     if failed := next((one for one in answers if one.get("failed")), None):
         raise playbooks.InventoryError(failed.get("msg") or "A variable is wrong. `freehold validate` names it.")

@@ -4,9 +4,49 @@ from __future__ import annotations
 
 import os
 import shlex
+from collections.abc import Mapping
+from typing import Any
 
-from freehold.controller import playbooks
+from freehold.controller import vault_secrets
+from freehold.controller.inventory_cache import Part, Variables, first_with, on_first
 from freehold.errors import UserError, WrongValueError
+from freehold.model.needs.bucket import bucket_keys
+
+LISTS = "{'all': topology_all_buckets, 'of_volumes': topology_needs.volume_buckets, 'secrets': topology_bucket_keys}"
+
+
+def _buckets(hosts: Variables) -> dict[str, Any]:
+    edge = first_with(hosts, "resolved_buckets", "edge")
+    lists = edge["resolved_buckets"]
+    is_public = edge["haproxy_certificate"] or str(edge["haproxy_acme"]).lower() in ("true", "yes", "1")
+    return {
+        "has_storage": bool(edge["topology_storage_hosts"]),
+        "all": [str(bucket["name"]) for bucket in lists["all"]],
+        # The edge does not forward the backups of volumes.
+        "names": [str(bucket["name"]) for bucket in lists["all"] if bucket["name"] not in lists["of_volumes"]],
+        "url": edge["topology_url"],
+        "authority": "" if is_public else os.path.normpath(f"{edge['topology_state_dir']}/pki/ca.crt"),
+    }
+
+
+def _evaluated_keys(hosts: Variables) -> dict[str, str]:
+    return dict(first_with(hosts, "resolved_buckets", "edge")["resolved_buckets"]["secrets"])
+
+
+def _keys(facts: Mapping[str, Any], vault: Mapping[str, Any]) -> dict[str, str]:
+    return bucket_keys(({"name": name} for name in facts["all"]), vault.get("swift_secret", ""))
+
+
+BUCKETS = Part(
+    "buckets",
+    (
+        *("resolved_buckets", "topology_storage_hosts", "topology_url", "topology_state_dir"),
+        *("haproxy_certificate", "haproxy_acme"),
+    ),
+    _buckets,
+    given={"resolved_buckets": on_first("edge", LISTS)},
+    has_services=True,
+)
 
 
 def access(inventory: str, name: str) -> dict[str, str]:
@@ -15,22 +55,17 @@ def access(inventory: str, name: str) -> dict[str, str]:
     Raises:
         UserError: the inventory has no such bucket.
     """
-    names = ("all_buckets", "bucket_keys", "needs", "storage_hosts", "url", "state_dir")
-    asked = (*(f"topology_{one}" for one in names), "haproxy_certificate", "haproxy_acme")
-    found = playbooks.first(inventory, "edge[0]", *asked)
-    if not found["topology_storage_hosts"]:
+    facts, keys = vault_secrets.read(inventory, BUCKETS, _evaluated_keys, _keys)
+    if not facts["has_storage"]:
         raise UserError(f"inventories/{inventory} has no buckets. Set swift_secret (docs/how-to/buckets.md).")
-    backups = found["topology_needs"]["volume_buckets"]  # the edge does not forward them
-    known = [str(bucket["name"]) for bucket in found["topology_all_buckets"] if bucket["name"] not in backups]
-    if name not in known:
-        raise WrongValueError("name", f"must be a bucket of the inventory: {', '.join(known)} (it is {name})")
-    is_public = found["haproxy_certificate"] or str(found["haproxy_acme"]).lower() in ("true", "yes", "1")
+    if name not in facts["names"]:
+        raise WrongValueError("name", f"must be a bucket of the inventory: {', '.join(facts['names'])} (it is {name})")
     return {
-        "AWS_ENDPOINT_URL": found["topology_url"],
+        "AWS_ENDPOINT_URL": facts["url"],
         "AWS_DEFAULT_REGION": "us-east-1",
         "AWS_ACCESS_KEY_ID": f"{name}:freehold",
-        "AWS_SECRET_ACCESS_KEY": found["topology_bucket_keys"][name],
-        **({} if is_public else {"AWS_CA_BUNDLE": os.path.normpath(f"{found['topology_state_dir']}/pki/ca.crt")}),
+        "AWS_SECRET_ACCESS_KEY": keys[name],
+        **({"AWS_CA_BUNDLE": facts["authority"]} if facts["authority"] else {}),
     }
 
 

@@ -11,17 +11,20 @@ import subprocess
 import sys
 import tempfile
 import zlib
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
-from freehold.controller import playbooks, ssh
+from freehold.controller import resolved, ssh, vault_secrets
+from freehold.controller.inventory_cache import Part, Variables, first_with, on_first
 from freehold.errors import UserError, WrongValueError
+from freehold.model import passwords
 
 USERS = (
-    "{{ topology_needs.database_users"
-    " | freehold.platform.needs_users('postgres', needs_secret | default(''), topology_rotation) }}"
+    "topology_needs.database_users"
+    " | freehold.platform.needs_users('postgres', needs_secret | default(''), topology_rotation)"
 )
 # On the primary, stores the password and prints where. In a command line, other users of the host could read it.
 LEAVE_LOGIN = """
@@ -52,6 +55,36 @@ HEADER, MARK_BYTES = b"-- PostgreSQL database dump", 4096
 COMMITTED = b"\nCOMMIT\n"
 
 
+def _databases(hosts: Variables) -> dict[str, list[str]]:
+    """Return the name and the owner of the database of each service."""
+    needs = first_with(hosts, "resolved_needs", "postgres")["resolved_needs"]
+    owners = {one["name"]: one["owner"] for one in needs["databases"]}
+    return {one: [name, owners[name]] for name, users in needs["used_by"]["postgres"].items() for one in users}
+
+
+def _evaluated_passwords(hosts: Variables) -> dict[str, str]:
+    logins = {
+        one["name"]: one["password"] for one in first_with(hosts, "resolved_needs", "postgres")["resolved_logins"]
+    }
+    return {owner: logins[owner] for _, owner in _databases(hosts).values()}
+
+
+def _passwords(databases: Mapping[str, list[str]], vault: Mapping[str, Any]) -> dict[str, str]:
+    owners = {owner: {"name": owner} for _, owner in databases.values()}
+    secret, rotation = vault.get(passwords.SECRET), vault.get("topology_rotation") or {}
+    logins = passwords.needs_users(owners.values(), "postgres", secret, rotation)
+    return {one["name"]: one["password"] for one in logins if one["name"] in owners}
+
+
+DATABASES = Part(
+    "databases",
+    ("resolved_needs", "resolved_logins"),
+    _databases,
+    given={"resolved_needs": on_first("postgres", "topology_needs"), "resolved_logins": on_first("postgres", USERS)},
+    has_services=True,
+)
+
+
 @dataclass(frozen=True)
 class Database:
     """The database of a service, and its owner's login."""
@@ -64,23 +97,18 @@ class Database:
     @classmethod
     def of(cls, inventory: str, service: str) -> Database:
         """Return the database that a service needs."""
-        hosts = playbooks.variables(
-            inventory, "postgres", "topology_needs", "logins", *ssh.VARIABLES, given={"logins": USERS}
-        )
-        found = next(iter(hosts.values()))
-        names = {one: name for name, users in found["topology_needs"]["used_by"]["postgres"].items() for one in users}
-        if service not in names:
-            known = ", ".join(sorted(names)) or "there is none"
+        databases, of_owners = vault_secrets.read(inventory, DATABASES, _evaluated_passwords, _passwords)
+        if service not in databases:
+            known = ", ".join(sorted(databases)) or "there is none"
             raise WrongValueError("service", f"must have `needs.postgres`: {known} (it is {service})")
-        owner = next(one["owner"] for one in found["topology_needs"]["databases"] if one["name"] == names[service])
-        password = next(one["password"] for one in found["logins"] if one["name"] == owner)
-        return cls(ssh.log_ins(hosts), names[service], owner, password)
+        name, owner = databases[service]
+        return cls(resolved.platform(inventory).own_log_ins("postgres"), name, owner, of_owners[owner])
 
     def command(self, program: str, *arguments: str, terminal: bool = False) -> list[str]:
         """Return a command that runs one of PostgreSQL's clients. It works once."""
         variable = 'PGPASSWORD="{}"\n'.format(re.sub(r'["\\]', r"\\\g<0>", self.password))
         for log_in in self.log_ins.values():
-            left = ssh.ask(log_in, shlex.join(["sudo", "sh", "-c", LEAVE_LOGIN]), variable)
+            left = ssh.ask(ssh.shared(log_in), shlex.join(["sudo", "sh", "-c", LEAVE_LOGIN]), variable)
             if not left.returncode:
                 client = [program, f"--username={self.owner}", f"--dbname={self.name}", *arguments]
                 remote = shlex.join(["sudo", "sh", "-c", RUN_CLIENT, left.stdout.split()[-1], *client])

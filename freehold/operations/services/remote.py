@@ -17,14 +17,10 @@ ANY_SHELL = ("sh", "-c", "command -v bash >/dev/null && exec bash || exec sh")
 
 
 def _hosts(inventory: str, name: str) -> dict[str, list[str]]:
-    """Return the log-in for the host or the group that the user named, or for the app hosts.
-
-    It is not shared, so a session outlasts a short break of the network.
-    """
-    platform = resolved.platform(inventory)
-    if not (hosts := platform.group(name or "app")):
+    """Return the log-in for the host or the group that the user named, or for the app hosts."""
+    if not (log_ins := resolved.platform(inventory).own_log_ins(name or "app")):
         raise WrongValueError("host", f"must be a host of inventories/{inventory} (it is {name})")
-    return {host: platform.hosts[host].log_in for host in hosts}
+    return log_ins
 
 
 def log_in(inventory: str, host: str, command: tuple[str, ...]) -> NoReturn:

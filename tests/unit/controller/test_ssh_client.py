@@ -71,10 +71,11 @@ def test_only_the_first_host_that_answers_records_an_event(
 ) -> None:
     monkeypatch.setenv("JOURNAL", str(tmp_path / "journal"))
     monkeypatch.setenv("SUDO_USER", "ada")
-    monkeypatch.setattr(playbooks, "log_ins", lambda *_: {name: [program, name] for name in ("dead", "a", "b")})
+    log_ins = {name: [program, name] for name in ("dead", "a", "b")}
+    monkeypatch.setattr(resolved, "platform", lambda _: SimpleNamespace(log_ins=lambda: log_ins))
     audit.record("lab", "shown")
     assert (tmp_path / "journal").read_text(encoding="utf-8") == "a freehold-audit shown by=ada\n"
-    monkeypatch.setattr(playbooks, "log_ins", lambda *_: {"dead": [program, "dead"]})
+    del log_ins["a"], log_ins["b"]
     with pytest.raises(NoAnswerError, match="none can record this"):
         audit.record("lab", "shown")
 

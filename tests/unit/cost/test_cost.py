@@ -11,7 +11,7 @@ import pytest
 import yaml
 
 from freehold.controller import playbooks
-from freehold.cost import comparison
+from freehold.cost import comparison, fleet
 from freehold.cost.prices import Item, Prices, region_of
 
 HOSTS = [
@@ -128,7 +128,7 @@ def test_a_type_without_a_price_is_refused_in_words(monkeypatch: pytest.MonkeyPa
     """They name the host, the variable and the way out."""
     said: dict[str, object] = dict.fromkeys(["fleet_tier", "fleet_volumes", "fleet_aws_app"], "")
     said |= {"group_names": ["app"], "zone": "a", "aws_instance_type": "u-24tb1.metal"}
-    monkeypatch.setattr(playbooks, "variables", lambda *_: {"app1": said})
+    monkeypatch.setattr(fleet, "hosts", lambda _: {"app1": said})
     with pytest.raises(
         playbooks.InventoryError, match=r"aws_instance_type of app1: u-24tb1.metal has no price.*t3.small"
     ):

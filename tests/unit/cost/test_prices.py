@@ -15,7 +15,7 @@ import yaml
 
 from freehold import cli
 from freehold.controller import playbooks
-from freehold.cost import prices
+from freehold.cost import fleet, prices
 from freehold.errors import UserError
 
 TABLE = yaml.safe_load(prices.FILE.read_text())
@@ -181,7 +181,7 @@ def test_an_inventory_without_a_region_has_the_default_one() -> None:
 def test_a_wrong_region_is_refused(regions: list[object], error: str, monkeypatch: pytest.MonkeyPatch) -> None:
     """It becomes part of an address and of a file name."""
     hosts = {f"node{number}": {"fleet_aws_region": region} for number, region in enumerate(regions)}
-    monkeypatch.setattr(playbooks, "variables", lambda *_: hosts)
+    monkeypatch.setattr(fleet, "hosts", lambda _: hosts)
     with pytest.raises(playbooks.InventoryError, match=error):
         prices.region_of("any")
 

@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
+import os
 import time
 from collections.abc import Iterator
+from dataclasses import asdict
 from pathlib import Path
 
 import pytest
 
-from freehold.controller import controller_state
+from freehold.controller import controller_state, inventory_cache, resolved
 from freehold.errors import UserError
-from freehold.operations.backup import recovery, recovery_sheet, restore
+from freehold.operations.backup import backups, recovery, recovery_sheet, restore
 from freehold.operations.backup.recovery_sheet import Sheet
 from tests.support import plugins
 
@@ -134,3 +136,25 @@ def test_a_sheet_names_what_an_inventory_must_change_to_reach_its_place() -> Non
     sheet = Sheet("production", "0123", PLACE)
     assert sheet.differences(Sheet("", "", PLACE | {"private_key": PLACE["private_key"].strip()})) == []
     assert sheet.differences(Sheet("", "", PLACE | {"host_key": "old", "ca": "x"})) == ["ca", "host_key"]
+
+
+def test_each_host_gives_an_answer_or_an_error(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The stand-in for ssh runs the command here, after a greeting."""
+    scripts = {
+        "ssh": 'export HOST=${@: -2:1}; [ $HOST = dead ] && exit 255; echo Welcome; sh -c "${@: -1}"',
+        "sudo": 'shift; "$@"',
+        "program": '[ $HOST = good ] || { printf "no place\\nsee the log" >&2; exit 1; }; echo "[\\"$2\\"]"',
+    }
+    for name, text in scripts.items():
+        (tmp_path / name).write_text(f"#!/bin/bash\n{text}\n")
+        (tmp_path / name).chmod(0o755)
+    hosts = {name: resolved.Host("", "a", [], ["ssh", name]) for name in ("good", "bad", "dead")}
+    settings = {"hosts": [*hosts], "has_offsite": False, "has_sftp": False, "gap": ""}
+    platform = asdict(resolved.Platform(hosts, {}, "", "", "", [], ""))
+    monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
+    monkeypatch.setattr(inventory_cache, "read", lambda *_: [settings, platform])
+    monkeypatch.setattr(backups, "PROGRAM", str(tmp_path / "program"))
+    errors = ["bad: no place\nsee the log", "dead: does not answer over SSH"]
+    assert backups.Backups("lab").ask(hosts, "copy", "--place=a b") == ({"good": ["--place=a b"]}, errors)
+    (tmp_path / "program").unlink()
+    assert backups.Backups("lab").ask(["good"], "copy")[1][0].startswith("good: backups are not installed. Run ")

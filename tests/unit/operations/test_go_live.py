@@ -15,8 +15,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from freehold.controller import playbooks
-from freehold.operations.backup import recovery_sheet
+from freehold.controller import inventory_cache, resolved
+from freehold.operations.backup import backups, recovery_sheet
 from freehold.operations.backup.backup_protection import Protection, State
 from freehold.operations.monitoring import go_live, status
 from tests.support.certificates import certify
@@ -75,13 +75,17 @@ def test_a_setting_fails_its_own_check(changes: dict[str, object], failed: list[
 def test_the_user_checks_the_snapshots_of_sftp(
     url: str, state: State, word: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    given = READY | {"backup_offsite": {"url": url}, "topology_backup_hosts": ["node-a"]}
+    given = READY | {"backup_offsite": {"url": url}, "topology_backup_hosts": ["node-a"], "backup_passphrase": "p"}
+    hosts = {zone: given | {"zone": zone} for zone in "abc"}
     listed = {"node-a": {"places": {"offsite": {"tested": time.time()}}}}
-    backups = SimpleNamespace(hosts=[], ask=lambda *_: (listed, []), protection=lambda: Protection(state, "a reason"))
-    monkeypatch.setattr(playbooks, "variables", lambda *_: {zone: given | {"zone": zone} for zone in "abc"})
+    monkeypatch.setattr(
+        inventory_cache, "read", lambda _, *parts: [part is resolved.PLATFORM or part.reduce(hosts) for part in parts]
+    )
+    monkeypatch.setattr(resolved.Platform, "of", lambda _: SimpleNamespace(url="", state="", group=lambda _: []))
+    monkeypatch.setattr(backups.Backups, "ask", lambda *_: (listed, []))
+    monkeypatch.setattr(backups.Backups, "protection", lambda _: Protection(state, "a reason"))
     monkeypatch.setattr(status, "read", lambda *_: SimpleNamespace(problems=[], alerts=[], exit_status=0))
     monkeypatch.setattr(recovery_sheet, "gap", lambda _: "")
-    monkeypatch.setattr(go_live, "Backups", lambda _: backups)
     for name in ("_certificate", "_reboots"):
         monkeypatch.setattr(go_live, name, lambda *_: "")
     assert go_live.show("production", as_json=True) == (word == "wrong")
