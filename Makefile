@@ -10,7 +10,7 @@ unexport PYTHONDONTWRITEBYTECODE
 PYTHON ?= $(shell /usr/bin/python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null && echo /usr/bin/python3 || echo python3)
 FREEHOLD := FREEHOLD_MAKE=1 .venv/bin/python -m freehold
 COMMANDS := up prepare secrets validate preflight converge down clean \
-  status logs ssh shell run deploy rollback restart stop start scale deploy-key history \
+  status logs ssh shell run deploy rollback restart stop start scale deploy-key deploy-keys history \
   autoscale orders token bucket psql import remove cost prices \
   access invite waf bans purge update drain resume replace-ca upgrade-postgres backup backups restore \
   test test-full bench drill docs dashboards

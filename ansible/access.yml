@@ -46,5 +46,6 @@
           buckets: "{{ topology_all_buckets if topology_storage_hosts else [] }}"
           bucket_keys: "{{ topology_bucket_keys }}"
           people: "{{ topology_people }}"
+          deploy_keys: "{{ topology_deploy_rights }}"
           login: "{{ ansible_user | default('') }}"
       run_once: true  # noqa: run-once[task]

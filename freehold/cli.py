@@ -14,6 +14,7 @@ from freehold import __version__, paths
 from freehold.commands import (
     access,
     backup,
+    ci,
     cost,
     edge,
     hosts,
@@ -41,7 +42,7 @@ def freehold() -> None:
     """Build and operate a highly available platform for web services on your own servers."""
 
 
-for _file in (project, platform, monitoring, hosts, service, access, edge, sample, cost, maintenance, backup):
+for _file in (project, platform, monitoring, hosts, service, ci, access, edge, sample, cost, maintenance, backup):
     freehold.commands.update({str(one.name): one for one in _file.COMMANDS})
 if paths.IN_CHECKOUT:
     from freehold.dev import commands as dev_commands

@@ -213,7 +213,10 @@ def _scale(inventory: str, service: str, replicas: int) -> None:
     ],
 )
 def _deploy_key(inventory: str, service: str, key: Path) -> None:
-    """Print a line for authorized_keys, with which a CI job can deploy one service through this machine."""
+    """Print a line for authorized_keys, with which a CI job can deploy one service through this machine.
+
+    A key of `deploy-keys` needs no controller.
+    """
     from freehold.operations.deploys import deploy_keys
 
     print(deploy_keys.line(inventory, service, key))

@@ -10,7 +10,7 @@ from pathlib import Path
 import rich_click as click
 
 from freehold import paths
-from freehold.compose import choice, document, images, origin, record, report, rollout, validation
+from freehold.compose import choice, document, images, origin, record, report, rollout, sources, validation
 from freehold.compose.inventory import Inventory
 from freehold.compose.plan import Plan, make
 from freehold.compose.service import Source
@@ -46,6 +46,7 @@ def run(inventory: str, places: Sequence[Path], *, domain: str = "", check: bool
     _show(inventory, plan, is_validated=not check and rollout.Change(plan, known).is_only_images)
     if check:
         return 0
+    written = sources.written(plan, files)  # now, because the user may edit them during the build
     if not yes:
         _ask(plan.questions)
     state = resolved.platform(inventory).state
@@ -60,7 +61,7 @@ def run(inventory: str, places: Sequence[Path], *, domain: str = "", check: bool
                 _ask([one for one in plan.questions if one not in first.questions])
         for one in plan.applications:
             one.entry["image"] = saved[one.key].name
-        address = _address(plan, known)
+        address, plan.noted = _address(plan, known), sources.noted(plan, written)
         broken = rollout.run(inventory, rollout.Change(plan, known), folder.with_name(".lock"), address)
         for old in folder.glob("*.tar"):  # 0.1.0 kept archives
             old.unlink()

@@ -13,7 +13,7 @@ from freehold import paths
 from freehold.compose import record
 from freehold.controller import playbooks, specs
 from freehold.errors import UserError
-from freehold.model import public_names
+from freehold.model import deploy_keys, public_names
 from freehold.service_data import secret_versions, service_numbers
 
 GRANTS = "service_compose_grants"
@@ -42,6 +42,8 @@ class Inventory:
     quotas: Mapping[str, int] = field(default_factory=dict)
     # The variables of an edge host that decide which names get a certificate.
     edge: Mapping[str, Any] = field(default_factory=dict, repr=False)
+    # The projects and services that have a deploy key.
+    keyed: Collection[str] = ()
 
     def files_of(self, project: str) -> list[str] | None:
         """Return the further Compose files of a project's last deploy, or None if that recorded none."""
@@ -57,13 +59,14 @@ class Inventory:
             name,
             "app[0]:postgres[0]:rabbitmq[0]:edge[0]",
             "group_names",
-            *dict.fromkeys((*wanted, *QUOTAS, *public_names.VARIABLES)),
+            *dict.fromkeys((*wanted, *QUOTAS, *public_names.VARIABLES, deploy_keys.VARIABLE)),
         )
         if not (found := _first(hosts, "app")):
             raise UserError(f"inventories/{name} has no host in the group app.")
         grants, stored = found[GRANTS] or [], found[secret_versions.VARIABLE] or {}
         if not isinstance(grants, list) or not all(isinstance(one, dict) and "project" in one for one in grants):
             raise UserError(f"{GRANTS} must be a list such as [{{project: shop, secret: stripe_key}}].")
+        keys, _ = deploy_keys.read(found[deploy_keys.VARIABLE] or [])
         return cls(
             groups={group: len(hosts) for group, hosts in found["groups"].items()},
             services=found["topology_services"],
@@ -80,6 +83,7 @@ class Inventory:
             folders=[Path(one).resolve() for one in (paths.inventory(name), found["topology_state_dir"]) if one],
             quotas=_quotas(_first(hosts, "postgres"), _first(hosts, "rabbitmq")),
             edge={name: value for name, value in _first(hosts, "edge").items() if name in public_names.VARIABLES},
+            keyed={name for key in keys for name in key.services or [key.project]},
         )
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import subprocess
+from collections.abc import Collection
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -47,6 +48,14 @@ def of(file: Path) -> Origin:
     # The same for SSH and HTTPS, and without a login.
     name = re.sub(r"^(\w+://)?([^/]*@)?|(\.git)?/*$|:\d+(?=/)", "", url).replace(":", "/").lower()
     return Origin(root, str(Path(name, below)) if name else place, place)
+
+
+def tracked(root: Path, places: Collection[Path]) -> list[Path]:
+    """Return the files that Git tracks among these files and in these folders."""
+    inside = sorted(str(one) for one in places if one.is_relative_to(root))
+    listed = _git(root, "--literal-pathspecs", "ls-files", "-z", "--", *inside) if inside else ""
+    # What a link leads to is among `places` itself, if the project may read it.
+    return [file for name in listed.split("\0") if (file := root / name).is_file() and not file.is_symlink()]
 
 
 def _git(place: Path, *words: str) -> str:

@@ -42,6 +42,7 @@ QUOTING = {
 }
 # Shorter values would also replace parts of words.
 MIN_HIDDEN = 4
+AS_WRITTEN = "--no-interpolate"
 
 # The files of variables of each `include` on the way to a file.
 Scope = tuple[tuple[Path, ...], ...]
@@ -76,6 +77,11 @@ class Parser:
         """Return the merged files with the services of all profiles. Each `env_file` is still unread."""
         with TemporaryDirectory() as temporary:
             return self._run(files, Path(temporary), "--no-env-resolution")
+
+    def templates(self, files: Sequence[Path]) -> dict[str, Any]:
+        """Return the merged files with their variables as they are written, so that none of them needs a value."""
+        with TemporaryDirectory() as temporary:
+            return self._run(files, Path(temporary), "--no-env-resolution", AS_WRITTEN, "--no-path-resolution")
 
     def fill(self, texts: Sequence[str], scope: Scope = ()) -> list[str]:
         """Return texts with their variables replaced."""
@@ -127,7 +133,8 @@ class Parser:
             raise UserError(self._explain(messages, shell))
         self.unset.update(re.findall(r'The \\"(\w+)\\" variable is not set', messages))
         # Compose doubles each dollar, so that its output is a Compose file again.
-        return dict(_value(yaml.compose(done.stdout.replace(b"$$", b"$"), yaml.CSafeLoader), ""))
+        printed = done.stdout if AS_WRITTEN in options else done.stdout.replace(b"$$", b"$")
+        return dict(_value(yaml.compose(printed, yaml.CSafeLoader), ""))
 
     def _explain(self, messages: str, shell: Mapping[str, str]) -> str:
         """Return Compose's error without the lines of files and the values of variables."""

@@ -31,7 +31,8 @@ class Plan:
     """What a deploy would do. `previous` has the entries of the project's last deploy.
 
     `grants` has the lines that the inventory lacks, and `owner` what the project owns after the deploy. The user must
-    agree to each of the `questions`. `secret_names` has what the vault then has for each service.
+    agree to each of the `questions`. `secret_names` has what the vault then has for each service. `noted` has
+    what the hosts keep for CI jobs.
     """
 
     project: str
@@ -46,6 +47,7 @@ class Plan:
     files: list[str] = field(default_factory=list)
     questions: list[str] = field(default_factory=list)
     secret_names: dict[str, list[str]] = field(default_factory=dict)
+    noted: dict[str, str] = field(default_factory=dict)
 
     @property
     def is_possible(self) -> bool:

@@ -84,6 +84,10 @@ class Change:
         # A project that was removed leaves its checksum behind.
         if not is_converged or (self.plan.previous and applied != self.before):
             return effects.PARTS
+        # The role base writes the services of each deploy key, and their order.
+        now, then = ({one["name"]: one.get("after") for one in each} for each in (self.entries, self.plan.previous))
+        if now != then and {self.plan.project, *now, *then}.intersection(self.known.keyed):
+            return effects.PARTS
         return effects.affected(*json.loads(json.dumps([self.plan.previous, self.entries])))
 
 
@@ -160,7 +164,7 @@ def _wish(change: Change, running: Sequence[str]) -> dict[str, Any]:
         "stages": [{name: "" if name in kept else images[name] for name in stage} for stage in stages],
         "started": {name: image for name, image in images.items() if name not in running},
         "declared": {name: image for name, image in images.items() if name not in kept},
-        "applied": {change.plan.project: change.after},
+        "applied": {change.plan.project: change.after, **change.plan.noted},
     }
 
 

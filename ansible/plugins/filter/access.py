@@ -77,6 +77,9 @@ def _people(inventory: Mapping[str, Any]) -> Iterator[tuple[str, ...]]:
         if one["email"]:
             yield "person", one["name"], "page", "dashboards", IN_GRAFANA[one["role"]]
             yield "person", one["name"], "page", "logs", "search"
+    for name, key in inventory["deploy_keys"].items():
+        yield from (("deploy key", name, "service", service, "release") for service in key["services"])
+        yield "deploy key", name, "repository", key["repository"], "send images"
     for bucket in inventory["buckets"]:
         if bucket.get("public"):
             yield "public", "everybody", "bucket", bucket["name"], "read"

@@ -16,7 +16,7 @@ KEYS = ("name", "role", "email", "ssh_keys")
 TAKEN = (
     *("root", "postgres", "pgbouncer", "etcd", "valkey", "rabbitmq", "epmd", "haproxy", "swift", "keycloak", "jaeger"),
     *("prometheus", "grafana", "victorialogs", "oauth2-proxy", "openbao", "docker-registry", "autoscaler", "syslog-ng"),
-    *("www-data", "pdns", "bird"),
+    *("www-data", "pdns", "bird", "freehold-deploy"),
 )
 
 

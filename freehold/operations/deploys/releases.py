@@ -42,6 +42,7 @@ class Record:
     host: str = ""
     images: dict[str, str] = field(default_factory=dict)
     applied: dict[str, str] = field(default_factory=dict)
+    stopped: list[str] = field(default_factory=list)
 
 
 def _remote(command: str) -> str:
@@ -64,32 +65,46 @@ def release(inventory: str, wish: Mapping[str, Any], *, host: str = "", address:
         NoAnswerError: the result is unknown.
     """
     platform = resolved.platform(inventory)
-    _await_playbooks(platform)
+    await_playbooks(platform.log_ins("etcd"), ssh.as_root("sh", "-c", TURN))
     if not (host := host or read(inventory).host):
         raise RefusedError(
             f"No app host can lead a release. Check `{hint('status', inventory=inventory)}`, and after an upgrade run "
             f"`{hint('converge', inventory=inventory)}`."
         )
     by = os.environ.get("FREEHOLD_OPERATOR") or audit.operator()
-    with ExitStack() as shown:
 
-        def begin(name: str) -> Phase:
-            shown.close()
-            return shown.enter_context(phase(name))
+    def reconnect() -> None:
+        remote = ssh.as_root("sh", "-c", RECONNECT, "sh", str(platform.ports["pgbouncer"]))
+        ssh.ask_all(platform.log_ins("postgres"), remote, seconds=ASK_SECONDS)
 
-        for event, text in _events(platform.log_ins(host)[host], {**wish, "by": by}):
-            if event == "done":
-                return
-            if event == "failed":
-                raise RefusedError(text)
-            _show(platform, begin, event, text, address)
+    if not follow(ssh.command(platform.log_ins(host)[host], _remote("lead")), {**wish, "by": by}, reconnect, address):
         raise NoAnswerError(
             f"The connection to {host} has ended. The hosts finish the release, or go back. "
             f"See `{hint('history', inventory=inventory)}`."
         )
 
 
-def _show(platform: resolved.Platform, begin: Callable[[str], Phase], event: str, text: str, address: str) -> None:
+def follow(command: list[str], wish: Mapping[str, Any], reconnect: Callable[[], None], address: str = "") -> bool:
+    """Start a leader and show its progress. Return False if its result is unknown; raise RefusedError if it fails.
+
+    `reconnect` runs after each migration: PgBouncer's prepared statements fail until their connection closes.
+    """
+    with ExitStack() as shown:
+
+        def begin(name: str) -> Phase:
+            shown.close()
+            return shown.enter_context(phase(name))
+
+        for event, text in _events(command, wish):
+            if event == "done":
+                return True
+            if event == "failed":
+                raise RefusedError(text)
+            _show(begin, reconnect, event, text, address)
+    return False
+
+
+def _show(begin: Callable[[str], Phase], reconnect: Callable[[], None], event: str, text: str, address: str) -> None:
     if event == "step":
         begin(text)
     elif event == "answering":
@@ -97,15 +112,12 @@ def _show(platform: resolved.Platform, begin: Callable[[str], Phase], event: str
         current.announce(f"the hosts run it{address and f' at {address}'}")
         current.announce(f"they go back if it exits within {text} s, also after Ctrl-C")
     elif event == "prepared":
-        # PgBouncer's prepared statements fail after a migration, until their connection closes.
-        remote = ssh.as_root("sh", "-c", RECONNECT, "sh", str(platform.ports["pgbouncer"]))
-        ssh.ask_all(platform.log_ins("postgres"), remote, seconds=ASK_SECONDS)
+        reconnect()
     else:
         notes.print(f"       {text}")
 
 
-def _events(log_in: list[str], wish: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
-    command = ssh.command(log_in, _remote("lead"))
+def _events(command: list[str], wish: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as leader:
         assert leader.stdin is not None
         assert leader.stdout is not None
@@ -119,11 +131,11 @@ def _events(log_in: list[str], wish: Mapping[str, Any]) -> Iterator[tuple[str, s
             leader.terminate()
 
 
-def _await_playbooks(platform: resolved.Platform) -> None:
-    """Wait while a playbook changes the hosts. An update may have one of them drained."""
+def await_playbooks(log_ins: Mapping[str, list[str]], remote: str) -> None:
+    """Wait while a playbook changes the hosts. An update may have one of them drained. `remote` prints as TURN does."""
     said, began = "", time.monotonic()
     while True:
-        answers = ssh.ask_any(platform.log_ins("etcd"), ssh.as_root("sh", "-c", TURN))
+        answers = ssh.ask_any(log_ins, remote)
         printed = next((one.stdout for one in answers.values() if not one.returncode), "")
         if not (holder := printed.partition(HELD)[2].strip()):
             return

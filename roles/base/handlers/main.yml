@@ -24,3 +24,14 @@
     names: [apt-daily.timer, apt-daily-upgrade.timer]
   listen: Turn on automatic updates
   when: base_automatic_updates == 'daily'
+
+# Root owns its home folder, so it cannot change its keys. sshd runs their command with the account's shell.
+- name: Create the account for deploy keys
+  ansible.builtin.user:
+    name: "{{ __base_deploy_account }}"
+    system: true
+    home: "{{ __base_deploy_home }}"
+    create_home: false
+    shell: /bin/sh
+    password: "*"
+  when: topology_deploy_rights | length > 0 and __base_deploy_keys in __base_written.changed_files

@@ -1,13 +1,18 @@
 ---
 - name: Configure the journal, the kernel, host names and the clock
   freehold.platform.config_files:
-    files: "{{ __base_files + (__base_update_files if base_automatic_updates == 'daily' else []) }}"
-    absent: "{{ __base_update_files | map(attribute='dest') if base_automatic_updates != 'daily' else [] }}"
+    files: >-
+      {{ __base_files + (__base_update_files if base_automatic_updates == 'daily' else [])
+         + (__base_deploy_files if topology_deploy_rights else []) }}
+    absent: >-
+      {{ (__base_update_files | map(attribute='dest') if base_automatic_updates != 'daily' else [])
+         + ([] if topology_deploy_rights else __base_deploy_paths) }}
   register: __base_written
   notify:
     - Restart services whose configuration changed
     - Lower the priority of the running SSH server
     - Turn on automatic updates
+    - Create the account for deploy keys
 
 - name: Create and remove the accounts of operators
   freehold.platform.operator_accounts:

@@ -45,6 +45,12 @@ __base_rules:
       {{ __topology_secret_advice }}
   - that: topology_operators | freehold.platform.operator_problems | length == 0
     msg: "topology_operators: {{ topology_operators | freehold.platform.operator_problems | join('; ') }}."
+  - that: topology_deploy_keys | freehold.platform.deploy_key_problems | length == 0
+    msg: "topology_deploy_keys: {{ topology_deploy_keys | freehold.platform.deploy_key_problems | join('; ') }}."
+  - that: __base_bad_deploy_networks | length == 0
+    msg: >-
+      topology_deploy_networks must have IPv4 networks such as 203.0.113.10/32 (it has
+      {{ __base_bad_deploy_networks | join(', ') }}). Names and IPv6 are not supported.
   - that: __base_apt_problems | length == 0
     msg: "base_apt_sources: {{ __base_apt_problems | join('; ') }}."
   - that: __base_name is match('^[ -~]{1,64}$')
@@ -183,6 +189,40 @@ __base_files:
   - content: "{{ base_apt_sources | freehold.platform.apt_sources }}"
     dest: /etc/apt/sources.list.d/freehold.sources
     validate: "{{ __base_apt_download if base_apt_sources else '' }}"
+# The files for deploy keys (docs/decisions/0071-deploy-keys.md). freehold/model/deploy_keys.py has the same account.
+__base_deploy_account: freehold-deploy
+__base_deploy_home: /var/lib/freehold-deploy
+__base_deploy_keys: "{{ __base_deploy_home }}/.ssh/authorized_keys"
+__base_deploy_program: /usr/local/lib/freehold/deploy-key
+__base_deploy_config: /etc/freehold/deploy-keys.json
+__base_deploy_sudoers: /etc/sudoers.d/freehold-deploy
+__base_deploy_command: "{{ __base_deploy_program }} {{ __base_deploy_config }}"
+__base_deploy_paths:
+  - "{{ __base_deploy_keys }}"
+  - "{{ __base_deploy_sudoers }}"
+  - "{{ __base_deploy_config }}"
+  - "{{ __base_deploy_program }}"
+__base_deploy_settings:
+  keys: "{{ topology_deploy_rights }}"
+  releases: [/usr/local/lib/freehold/replicas/releases.py, /etc/freehold/releases.json]
+  images: /etc/freehold/images.json
+  turn: /run/freehold-turn
+  locks: /run/freehold-deploy-keys
+  pgbouncer_port: "{{ topology_ports.pgbouncer | int }}"
+__base_deploy_files:
+  - {agent: keys.program, dest: "{{ __base_deploy_program }}", mode: "0755"}
+  - {content: "{{ __base_deploy_settings | to_nice_json(sort_keys=false) }}\n", dest: "{{ __base_deploy_config }}"}
+  - content: "{{ __base_deploy_account }} ALL=(root) NOPASSWD: {{ __base_deploy_command }} *\n"
+    dest: "{{ __base_deploy_sudoers }}"
+    mode: "0440"
+    validate: /usr/sbin/visudo --check --file=%s
+  - {src: deploy-keys.j2, dest: "{{ __base_deploy_keys }}", audit: deploy keys changed}
+__base_bad_deploy_networks: "{{ [topology_deploy_networks] | flatten | freehold.platform.not_ipv4_networks }}"
+# The addresses of CI jobs, and those among them from which operators connect too.
+__base_deploy_sources: >-
+  {{ {'jobs': [topology_deploy_networks] | flatten,
+      'operators': [topology_controller_networks, topology_jump_hosts | map('extract', topology_addresses),
+                    '127.0.0.0/8'] | flatten} | freehold.platform.merged_networks }}
 __base_update_files:
   - {src: apt-daily-upgrade.timer.j2, dest: /etc/systemd/system/apt-daily-upgrade.timer.d/freehold.conf}
   - {src: apt-daily-upgrade.service.j2, dest: /etc/systemd/system/apt-daily-upgrade.service.d/freehold.conf}

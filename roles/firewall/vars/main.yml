@@ -8,6 +8,12 @@ __firewall_networks: >-
 __firewall_ways_in: >-
   {{ [topology_controller_networks, topology_jump_hosts | map('extract', topology_addresses)] | flatten }}
 
+# CI jobs connect from these networks, to the groups that freehold/model/deploy_keys.py names. They are no set of
+# __firewall_networks, whose members have no limits and are closed to containers.
+__firewall_jobs: >-
+  {{ ({'all': [topology_deploy_networks] | flatten} | freehold.platform.merged_networks).all
+     if ['app', 'registry', 'etcd', 'postgres'] | intersect(group_names) else [] }}
+
 # IPv4 addresses that are not public. Containers have no IPv6.
 __firewall_not_internet:
   - 0.0.0.0/8

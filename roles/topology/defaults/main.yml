@@ -52,6 +52,11 @@ topology_controller_networks: []
 topology_trusted_proxies: []
 topology_operators: []
 topology_people: "{{ topology_operators | freehold.platform.operators }}"
+topology_deploy_keys: []
+topology_deploy_rights: >-
+  {{ topology_deploy_keys | freehold.platform.deploy_key_rights(topology_services, topology_compose_services)
+     if topology_deploy_keys else {} }}
+topology_deploy_networks: []
 topology_jump_hosts: >-
   {{ [ansible_ssh_args | default(''), ansible_ssh_common_args | default(''),
       ansible_ssh_extra_args | default('')] | freehold.platform.jump_hosts(topology_addresses, hostvars) }}

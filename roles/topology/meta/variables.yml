@@ -114,6 +114,19 @@ argument_specs:
         description: The entries of C(topology_operators) with all keys, for roles to read.
         type: list
         elements: dict
+      topology_deploy_keys:
+        description: >-
+          Keys with which CI jobs release one application. C(freehold deploy-keys) writes them. Each has C(name),
+          C(public_key), C(project) or C(services), and optionally C(max_gb) (docs/how-to/deploy-from-ci.md).
+        type: raw
+      topology_deploy_rights:
+        description: What each of C(topology_deploy_keys) may release, by its name, for roles to read.
+        type: dict
+      topology_deploy_networks:
+        description: >-
+          Networks from which CI jobs connect. They reach SSH, where only deploy keys can log in from them.
+        type: list
+        elements: str
       topology_jump_hosts:
         description: >-
           Hosts of the inventory through which Ansible reaches this host. The default finds those in the host's SSH

@@ -16,6 +16,9 @@ base:
            "`needs.bucket.public` of orders-api has no effect with `from`"]
   - vars: {topology_operators: [{name: ada, role: admin, email: ada@example.com}]}
     says: ["topology_operators: `role` of ada must be one of read, operate, administer (it is admin)"]
+  - vars: {topology_deploy_keys: [{name: shop, project: shop}], topology_deploy_networks: [ci.example.com]}
+    says: ["topology_deploy_keys: `public_key` of shop must be one line",
+           "topology_deploy_networks must have IPv4 networks such as 203.0.113.10/32 (it has ci.example.com)"]
   - vars: {sample_shop_enabled: false, services: [{name: orders-api, image: "registry.example.com/orders:1"}]}
     says: ["sample_shop_enabled is false, but `services` has the sample shop", Remove its entries]
   - vars: {memory_mb: 128}

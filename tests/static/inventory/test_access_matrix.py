@@ -9,6 +9,7 @@ import uuid
 from freehold.controller import playbooks, specs
 from tests import ROOT
 from tests.static.inventory.conftest import Inventory
+from tests.unit.host_programs.test_deploy_keys import PUBLIC
 
 
 def test_rights_follow_from_passwords_and_the_firewall(inventory: Inventory) -> None:
@@ -20,6 +21,7 @@ def test_rights_follow_from_passwords_and_the_firewall(inventory: Inventory) -> 
         "services": "{{ topology_order_services + added }}",
         "added": added,
         "topology_operators": [{"name": "ben", "role": "read", "email": "ben@example.com"}],
+        "topology_deploy_keys": [{"name": "ci", "services": ["report"], "public_key": PUBLIC}],
     }
     env = playbooks.environment(ANSIBLE_STDOUT_CALLBACK="ansible.posix.json", FREEHOLD_LAB="inventory-test")
     command = ["ansible-playbook", "-i", str(inventory.write()), "ansible/access.yml"]
@@ -35,6 +37,7 @@ def test_rights_follow_from_passwords_and_the_firewall(inventory: Inventory) -> 
         "orders-worker orders: read, write",
         "report keycloak: read, write, change tables",
     ]
+    assert rights("service") + rights("repository") == ["ci report: release", "ci ci-services/report: send images"]
     assert rights("login") == ["orders-api orders-web: log users in"]
     assert rights("page") + rights("host") == ["ben dashboards: Viewer", "ben logs: search", "admin all: root"]
     assert [name for name, secret in secrets.items() if secret in printed] == []

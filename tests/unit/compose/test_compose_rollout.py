@@ -18,9 +18,9 @@ EDGE = {"edge", "host_proxy", "prometheus"}
 NETWORK = EDGE | {"firewall"}
 
 
-def change(entry, secrets):
+def change(entry, secrets, keyed=()):
     web = SimpleNamespace(name=entry["name"], entry=entry, secrets=secrets)
-    known = Inventory({}, secrets=STORED, secrets_from_files={"a-web": ["KEY"]})
+    known = Inventory({}, secrets=STORED, secrets_from_files={"a-web": ["KEY"]}, keyed=keyed)
     return Change(Plan("a", [], [WEB | {"archive": "of 0.1.0"}], [web]), known)
 
 
@@ -47,6 +47,14 @@ def test_a_change_runs_only_what_it_needs(keys, secrets, parts):
 def test_hosts_that_lack_what_the_inventory_has_get_everything(applied):
     """As after an interrupted deploy, or in a lab that was built again."""
     assert change(WEB, {"KEY": "1"}).parts(applied, is_converged=True) == PARTS
+
+
+def test_a_deploy_key_learns_of_new_services_and_their_order():
+    def parts(keys, keyed):
+        return change(WEB | keys, {"KEY": "1"}, keyed).parts(checksum([WEB], STORED), is_converged=True)
+
+    assert parts({"name": "a-app"}, ["a"]) == parts({"after": ["a-job"]}, ["a-web"]) == PARTS
+    assert (parts({"name": "a-app"}, ["b"]), parts({"routes": []}, ["a"])) == (NETWORK, EDGE)
 
 
 def test_other_changes_of_the_inventory_are_never_applied_in_part():

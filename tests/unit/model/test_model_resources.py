@@ -78,5 +78,5 @@ def test_metadata_services_stay_closed_within_a_network() -> None:
 
 def test_the_access_matrix_lists_each_item() -> None:
     nothing = {"problems": [], "hosts": [], "bucket_keys": {}, "stored": {}, "people": [], "login": "", "buckets": []}
-    rows = access_rows(nothing | {"services": [read(egress=["public", "10.0.3.7:3306"])]})
+    rows = access_rows(nothing | {"deploy_keys": {}, "services": [read(egress=["public", "10.0.3.7:3306"])]})
     assert [row["name"] for row in rows if row["kind"] == "network"] == ["10.0.3.7:3306", "public"]

@@ -25,7 +25,7 @@ from .storage import Storage
 START_SECONDS = 20
 
 
-def _await(own: OwnRegistry) -> None:
+def await_start(own: OwnRegistry) -> None:
     """Wait for a registry that is starting."""
     give_up = time.monotonic() + START_SECONDS
     while True:
@@ -35,6 +35,11 @@ def _await(own: OwnRegistry) -> None:
             if time.monotonic() > give_up:
                 sys.exit(f"docker-registry.service does not answer: {error}")
             time.sleep(0.2)
+
+
+def peers_of(settings: Mapping[str, Any]) -> dict[str, Registry]:
+    """Return the registries of the other hosts."""
+    return {host: Registry(address, settings["tls"]) for host, address in settings["peers"].items()}
 
 
 def _record(connection: Mapping[str, Any] | None) -> dict[str, str]:
@@ -54,8 +59,8 @@ def main(file: str, command: str) -> None:
     """Run a command."""
     settings = json.loads(Path(file).read_bytes())
     own = OwnRegistry(settings["address"], Storage(settings["folder"]))
-    peers = {host: Registry(address, settings["tls"]) for host, address in settings["peers"].items()}
-    _await(own)
+    peers = peers_of(settings)
+    await_start(own)
     if command == "session":
         session.serve(own, peers)
         return

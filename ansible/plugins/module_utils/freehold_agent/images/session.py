@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 import signal
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 from .api import CHUNK_BYTES, OwnRegistry, Registry
@@ -18,14 +18,16 @@ from .storage import Image
 VERSION = 1
 # A controller that disappeared must not keep the lock. One that builds an image is silent for a long time.
 SILENCE_SECONDS = 4 * 3600
+MAX_LINE_BYTES = 1 << 20
+Check = Callable[[Mapping[str, Any]], None]
 
 
-def serve(own: OwnRegistry, peers: Mapping[str, Registry]) -> None:
-    """Answer requests until the input ends. No image is removed meanwhile."""
+def serve(own: OwnRegistry, peers: Mapping[str, Registry], check: Check = lambda _: None) -> None:
+    """Answer requests until the input ends. No image is removed meanwhile. `check` sees each request first."""
     with own.storage.locked():
         _say({"freehold": VERSION})
-        for line in sys.stdin.buffer:
-            request = json.loads(line)
+        while line := sys.stdin.buffer.readline(MAX_LINE_BYTES):
+            check(request := json.loads(line))
             body = _body(request.get("size", 0))
             try:
                 answer = {"result": _do(own, peers, request, body)}

@@ -73,7 +73,7 @@ class Storage:
         """Return a manifest or a configuration. It is empty if a recovery brought back only a part of its image."""
         try:
             found = json.loads(self._blob(digest).read_bytes())
-        except (FileNotFoundError, ValueError):
+        except (FileNotFoundError, ValueError, RecursionError):
             return {}
         return found if isinstance(found, dict) else {}
 

@@ -32,10 +32,11 @@ def say(event: str, text: str) -> None:
 
 
 def show(board: Board) -> dict[str, Any]:
-    """Return the `images` that run, and what is `applied`."""
+    """Return the `images` that run, the `stopped` services, and what is `applied`."""
     entries = board.view().entries
     return {
         "images": board.images(),
+        "stopped": sorted(board.stops()),
         "applied": {key.removeprefix(APPLIED): one for key, (one, _) in entries.items() if key.startswith(APPLIED)},
     }
 

@@ -8,6 +8,11 @@ topology_url: https://shop.example.com
 topology_operators_url: https://ops.example.com
 topology_controller_networks: [192.0.2.1/32]
 topology_trusted_proxies: [198.51.100.0/24]
+topology_deploy_networks: [0.0.0.0/0]
+topology_deploy_keys:
+  - name: orders
+    services: [orders-api, orders-worker]
+    public_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA
 topology_operators:
   - name: ada
     role: administer

@@ -1,0 +1,1 @@
+"""What a deploy key can do on a host."""

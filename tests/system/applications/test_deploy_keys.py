@@ -1,0 +1,78 @@
+"""A CI job releases on the hosts themselves, through their SSH servers and sudo. The tests follow each other."""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import sys
+from collections.abc import Iterator
+
+import pytest
+
+from freehold.operations.deploys import key_list, key_secret
+from tests import ROOT
+from tests.support import deploys
+from tests.support.commands import freehold
+from tests.support.site import Site
+from tests.system.applications.projects import DEPLOY_SECONDS, FIRST, Project, removed_afterwards
+from tests.system.applications.test_releases import answers, playbooks, run
+
+pytestmark = pytest.mark.slow("four minutes", "releases")
+
+
+@pytest.fixture(scope="module")
+def hello(site: Site) -> Iterator[Project]:
+    with removed_afterwards(site, "hello"):
+        run(*(project := Project(site, "hello")).prepare(FIRST))
+        yield project
+        key_list.file_of(site.inventory).unlink(missing_ok=True)
+
+
+@pytest.fixture(scope="module")
+def secret(hello: Project) -> str:
+    return freehold("deploy-keys", "add", hello.name).strip()
+
+
+def release(project: Project, secret: str, status: int = 0) -> str:
+    """Return what a job prints that knows no project and no inventory."""
+    env = {name: value for name, value in os.environ.items() if name not in ("FREEHOLD_PROJECT", "FREEHOLD_INVENTORY")}
+    env |= {key_secret.VARIABLE: secret, "PYTHONPATH": str(ROOT)}
+    command, folder = [sys.executable, "-m", "freehold", "release"], project.folder
+    done = subprocess.run(
+        command, capture_output=True, text=True, check=False, cwd=folder, env=env, timeout=DEPLOY_SECONDS
+    )
+    print(said := done.stdout + done.stderr)
+    assert done.returncode == status, said
+    return said
+
+
+def test_a_job_releases_and_a_converge_keeps_its_image(hello: Project, secret: str) -> None:
+    hello.prepare("from-ci")
+    assert "Only " not in release(hello, secret), "each registry must take the image"
+    assert json.loads(freehold("history", "hello-web", "--json"))["hello-web"]["changes"][-1]["by"] == "key:hello"
+    recap, _, printed = deploys.converge()
+    assert recap
+    assert {host: one.changed + one.failed for host, one in recap.items()} == dict.fromkeys(recap, 0), printed
+    assert answers(hello) == {"from-ci"}
+
+
+def test_a_key_runs_only_its_commands(secret: str) -> None:
+    with key_secret.Secret.of(secret).log_ins() as log_ins:
+        for log_in in log_ins.values():
+            for command, status in (("migrated", 0), ("turn", 0), ("id", 1)):
+                done = subprocess.run([*log_in, command], input="", capture_output=True, text=True, check=False)
+                assert (done.returncode, done.stdout) == (status, ""), done.stderr
+
+
+def test_a_job_shows_the_log_of_a_replica_that_exits(hello: Project, secret: str) -> None:
+    hello.prepare("exits")
+    assert "KeyError: 'SIGNING_KEY'" in release(hello, secret, status=1)
+    assert answers(hello) == {"from-ci"}
+
+
+def test_the_controller_deploys_afterwards_and_revokes_the_key(hello: Project, secret: str) -> None:
+    assert playbooks(run(*hello.prepare(FIRST))) == set()
+    assert answers(hello) == {FIRST}
+    freehold("deploy-keys", "revoke", hello.name)
+    assert "It refuses the key." in release(hello, secret, status=3)
