@@ -138,7 +138,7 @@ def test_the_passphrase_changes_only_after_the_user_has_its_sheet(
     """Otherwise nobody could open the backups after a disaster."""
     place = {"url": "https://example.org/bucket", "access_key": "a", "secret_key": "b"}
     (inventory / "zz.yml").write_text(yaml.safe_dump({"backup_offsite": place}), encoding="utf-8")
-    monkeypatch.setattr(playbooks, "play", lambda *_: None)
+    monkeypatch.setattr(playbooks, "play", lambda *_, **__: None)
     saved = []
     monkeypatch.setattr(backups, "make", lambda *_, **__: saved.append(Vault(NAME).values[rotation.VARIABLE]["step"]))
     before, file = Vault(NAME).values, playbooks.state_folder(NAME) / rotation.NEXT / recovery_sheet.FILE
@@ -157,7 +157,7 @@ def test_the_passphrase_changes_only_after_the_user_has_its_sheet(
 
 def test_an_edit_of_the_vault_before_the_first_step_is_kept(inventory: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """The plan was made for other values."""
-    monkeypatch.setattr(playbooks, "play", lambda *_: Vault(NAME).change({"mine": "new"}))
+    monkeypatch.setattr(playbooks, "play", lambda *_, **__: Vault(NAME).change({"mine": "new"}))
     with pytest.raises(UserError, match="was changed meanwhile"):
         rotation.rotate(NAME)
     assert Vault(NAME).values["mine"] == "new"
