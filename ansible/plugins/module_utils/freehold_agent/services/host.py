@@ -41,7 +41,7 @@ HEALTH_TIMEOUT_SECONDS = 5
 CALL_SECONDS = 2
 # A worker without a health check is ready when it has run for this long.
 STEADY_SECONDS = 5
-MOST_EXITS = 3
+MAX_EXITS = 3
 # The number of a replica is one digit of its address.
 MAX_REPLICAS = 9
 # Bits of `srv_admin_state` in HAProxy's answer to `show servers state` (its management guide, section 9.3).
@@ -463,19 +463,20 @@ def _problem(units: Units, proxy: HostProxy, service: Service, replica: int) -> 
 
 
 def wait_ready(
-    units: Units, proxy: HostProxy, service: Service, replica: int, seconds: float, *, is_patient: bool = True
+    units: Units, proxy: HostProxy, service: Service, replica: int, seconds: float, *, max_exits: int = 0
 ) -> None:
     """Wait until a replica is ready and, for a web service, healthy in the host proxy; else raise FailedError.
 
-    Without patience, a replica that keeps exiting fails at once.
+    With `max_exits`, a replica that exits so often fails at once.
     """
     seconds, unit, began = service.start_seconds or seconds, service.unit(replica), time.monotonic()
-    image, before = f"Its image is {service.image}\n" if service.image else "", 0 if is_patient else units.exits(unit)
+    image, before = f"Its image is {service.image}\n" if service.image else "", max_exits and units.exits(unit)
 
     def problem() -> str:
         found = _problem(units, proxy, service, replica)
-        if found and not is_patient and units.exits(unit) >= before + MOST_EXITS:
-            raise FailedError(f"{unit} exits at each start. {image}{last_words(unit, time.monotonic() - began)}")
+        if found and max_exits and units.exits(unit) >= before + max_exits:
+            how = "exits at each start" if max_exits > 1 else "has exited at its start"
+            raise FailedError(f"{unit} {how}. {image}{last_words(unit, time.monotonic() - began)}")
         return found
 
     if left := wait_while(problem, seconds):

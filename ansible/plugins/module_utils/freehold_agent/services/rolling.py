@@ -9,6 +9,7 @@ from functools import partial
 from ..processes import FailedError
 from ..waiting import wait_for
 from .host import (
+    MAX_EXITS,
     HostProxy,
     Service,
     Units,
@@ -86,9 +87,11 @@ class Roll:
 
     def _start(self, replicas: list[int], *, must_listen: bool) -> None:
         service = self.service
+        # A worker may end after each batch, and a strict service of a released inventory until its stores are up.
+        max_exits = 1 if service.is_web and service.is_standard else MAX_EXITS
         self.units.start(*map(service.unit, replicas))
         for replica in replicas:
-            wait_ready(self.units, self.proxy, service, replica, self.ready_seconds, is_patient=False)
+            wait_ready(self.units, self.proxy, service, replica, self.ready_seconds, max_exits=max_exits)
             if must_listen and not wait_for(partial(is_listening, service.name, replica), self._seconds):
                 unit = service.unit(replica)
                 raise FailedError(f"{unit} listens on no port after {self._seconds} s\n{self.units.journal(unit)}")

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from ..processes import FailedError
 from . import stopped
 from .host import (
+    MAX_EXITS,
     MAX_REPLICAS,
     STEADY_SECONDS,
     HostProxy,
@@ -106,9 +107,9 @@ class Steps:
 
     def wait(self, replicas: list[int], *, is_patient: bool) -> None:
         """Wait until replicas are ready."""
-        host = self.host
+        host, max_exits = self.host, 0 if is_patient else MAX_EXITS
         for replica in replicas:
-            wait_ready(host.units, host.proxy, self.service, replica, host.ready_seconds, is_patient=is_patient)
+            wait_ready(host.units, host.proxy, self.service, replica, host.ready_seconds, max_exits=max_exits)
 
     def stand_by(self) -> None:
         """Let this host run the service if that is a singleton, and else undo that."""
