@@ -8,9 +8,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.etcd import UnreachableError
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.releases.image_files import configured
-from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.host import (
-    remembered_spread,
-)
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.host import remembered_spread
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.record import (
     ARGUMENTS,
     DECLARED,

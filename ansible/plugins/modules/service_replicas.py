@@ -18,15 +18,19 @@ from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.s
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.host import (
     PROGRAMS,
     SINGLETONS,
-    HostProxy,
     Service,
     alone,
-    difference,
     open_volumes,
-    settle,
+)
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.proxy import (
+    HostProxy,
     stop_after_last_request,
 )
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.record import ARGUMENTS, Record
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.scaling import (
+    difference,
+    settle,
+)
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.steps import Machine, Steps
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.singletons import locks
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import wait_for

@@ -14,7 +14,7 @@ import pytest
 from freehold.model.services import read_services
 from freehold_agent.processes import FailedError
 from freehold_agent.replicas.hanging import Watch, answers
-from freehold_agent.services import host
+from freehold_agent.services import host, proxy, readiness
 from tests.support import plugins
 
 services = plugins.load("filter/services")
@@ -94,5 +94,5 @@ def test_a_start_is_awaited_for_the_time_of_the_service() -> None:
     service = host.Service("blog", "web", "127.0.0", 1, port, "/", 0, "", pre_deploy=False, start_seconds=1)
     started = time.monotonic()
     with pytest.raises(FailedError, match="is not ready after 1 s"):
-        host.wait_ready(Running(), host.HostProxy("unused"), service, 1, 0)
+        readiness.wait_ready(Running(), proxy.HostProxy("unused"), service, 1, 0)
     assert time.monotonic() - started > 0.5

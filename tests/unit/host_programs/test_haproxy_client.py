@@ -12,7 +12,8 @@ import pytest
 
 from freehold_agent.haproxy import Haproxy, NotRunningError
 from freehold_agent.processes import FailedError
-from freehold_agent.services.host import HostProxy, Service
+from freehold_agent.services.host import Service
+from freehold_agent.services.proxy import HostProxy
 from freehold_agent.waiting import wait_for
 
 CONFIG = """

@@ -10,7 +10,8 @@ from typing import Any
 
 from ..processes import FailedError
 from ..services.exits import has_crashed, last_words
-from ..services.host import HostProxy, Service, alone, remembered_spread
+from ..services.host import Service, alone, remembered_spread
+from ..services.proxy import HostProxy
 from ..services.room import Room
 from ..services.shares import wanted
 from ..services.steps import Machine, Steps

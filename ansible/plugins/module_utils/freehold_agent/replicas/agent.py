@@ -30,18 +30,10 @@ from ..etcd import UnreachableError
 from ..jobs.record import Runs
 from ..processes import FailedError
 from ..services import listening, stopped
-from ..services.host import (
-    LOCK_SECONDS,
-    REMEMBERED,
-    HostProxy,
-    Service,
-    Units,
-    alone,
-    difference,
-    remembered_spread,
-    settle,
-)
+from ..services.host import LOCK_SECONDS, REMEMBERED, Service, Units, alone, remembered_spread
+from ..services.proxy import HostProxy
 from ..services.record import SCALINGS, Record
+from ..services.scaling import difference, settle
 from ..services.shares import wanted
 from .hanging import Watch
 

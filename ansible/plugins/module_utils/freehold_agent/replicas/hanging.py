@@ -9,7 +9,8 @@ import http.client
 import logging
 import time
 
-from ..services.host import Service, Units, ask_health
+from ..services.host import Service, Units
+from ..services.readiness import ask_health
 
 CHECK_SECONDS = 10
 LOGGER = logging.getLogger("replicas")

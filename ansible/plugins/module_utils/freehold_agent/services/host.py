@@ -1,24 +1,21 @@
-"""Start, stop and check the replicas of services on one host, through systemd and the host proxy."""
+"""The services of one host, and the units of their replicas."""
 
 from __future__ import annotations
 
 import fcntl
 import glob
-import http.client
 import json
 import os
-import re
 import shutil
 import time
 from collections.abc import Iterator
-from contextlib import closing, contextmanager, suppress
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from ..haproxy import Haproxy
 from ..processes import FailedError, run, succeeds
-from ..waiting import retried, wait_while
+from ..waiting import retried
 from . import stopped
 from .exits import last_words
 
@@ -36,17 +33,10 @@ REMEMBERED = "/var/lib/freehold/replicas.json"
 # Has a file for each singleton whose lock this host has. Without it, systemd does not start the replica.
 LOCKS = Path("/run/freehold-singletons")
 SINGLETONS = "freehold-singletons.service"
-HEALTH_TIMEOUT_SECONDS = 5
-# Before a replica stops, open calls get this long. The proxy cannot tell them from idle connections, which stay open.
-CALL_SECONDS = 2
 # A worker without a health check is ready when it has run for this long.
 STEADY_SECONDS = 5
-MAX_EXITS = 3
 # The number of a replica is one digit of its address.
 MAX_REPLICAS = 9
-# Bits of `srv_admin_state` in HAProxy's answer to `show servers state` (its management guide, section 9.3).
-FORCED_MAINT, FORCED_DRAIN = 0x01, 0x08
-PASSED = ("L4OK", "L7OK")
 
 
 def remembered_spread() -> dict[str, Any]:
@@ -312,172 +302,3 @@ class Units:
             is_lacking = "manifest unknown" in str(error) or "name unknown" in str(error)
             advice = " No registry has it. If it is from a Compose file, run `freehold deploy` in that file's folder."
             raise FailedError(f"{image} was not pulled: {error}{advice * is_lacking}") from None
-
-
-class HostProxy(Haproxy):
-    """The HAProxy through which this host's replicas get their requests."""
-
-    name = "the host proxy"
-
-    def servers(self, service: Service) -> dict[int, dict[str, str]]:
-        """Return the statistics of a service's replicas."""
-        return {
-            int(row["svname"][1:]): row
-            for row in self.statistics(f"{service.backend} 4 -1")
-            if row["pxname"] == service.backend and row["svname"].startswith("r")
-        }
-
-    def serving(self, service: Service) -> bool:
-        """Return whether a replica has passed its check, and gets requests."""
-        servers = self.servers(service).values()
-        return any(row["status"].startswith("UP") and row["check_status"].startswith(PASSED) for row in servers)
-
-    def held(self, service: Service) -> list[int]:
-        """Return the replicas that a command has drained or put into maintenance, even if they are down.
-
-        The status of a replica that is down does not show it.
-        """
-        lines = self.ask(f"show servers state {service.backend}").splitlines()
-        names = next(line for line in lines if line.startswith("# ")).removeprefix("# ").split()
-        rows = [
-            dict(zip(names, line.split(), strict=False)) for line in lines if line.split()[1:2] == [service.backend]
-        ]
-        return [int(row["srv_name"][1:]) for row in rows if int(row["srv_admin_state"]) & (FORCED_MAINT | FORCED_DRAIN)]
-
-    def announce(self, service: Service) -> None:
-        """Let the edges see, at their next check, that this host will be drained."""
-        self.tell(f"add map virt@draining {service.name} 1")
-
-    def withdraw(self, service: Service) -> None:
-        """Let the edges see, at their next check, that this host takes requests again."""
-        if self.is_announced(service):
-            self.tell(f"del map virt@draining {service.name}")
-
-    def drain(self, service: Service, replica: int) -> None:
-        """Send no more requests to a replica."""
-        self.tell(f"set server {service.backend}/r{replica} state drain")
-
-    def undrain(self, service: Service, replica: int) -> None:
-        """Send requests to a replica as soon as it is healthy."""
-        self.tell(f"set server {service.backend}/r{replica} state ready")
-
-    def is_announced(self, service: Service) -> bool:
-        """Return whether this host announces that it is being drained."""
-        return service.name in self.keys("virt@draining")
-
-    def wait_idle(self, service: Service, replicas: list[int], seconds: float) -> None:
-        """Return when the replicas have no more requests and calls, or after the given time."""
-        servers = [f"r{replica}" for replica in replicas]
-
-        def busy(backends: str) -> bool:
-            rows = (row for row in self.statistics("-1 4 -1") if re.fullmatch(backends, row["pxname"]))
-            return any(int(row["scur"]) for row in rows if row["svname"] in servers)
-
-        wait_while(lambda: busy(rf"replicas\.{service.name}"), min(seconds, CALL_SECONDS))
-        wait_while(lambda: busy(rf"{service.backend}(\..*)?"), seconds)
-
-
-def stop_after_last_request(units: Units, proxy: HostProxy, services: list[Service], surplus: list[str]) -> None:
-    """Stop units of replicas. Replicas of the given services first finish their requests."""
-    for service in services:
-        if service.is_proxied:
-            replicas = [replica for replica in proxy.servers(service) if service.unit(replica) in surplus]
-            for replica in replicas:
-                proxy.drain(service, replica)
-            proxy.wait_idle(service, replicas, service.drain_seconds)
-    units.stop(*surplus)
-    units.reset(*surplus)
-
-
-@dataclass(frozen=True)
-class Difference:
-    """The replicas that a service lacks on a host, and those that it has too many."""
-
-    missing: list[int]
-    surplus: list[str]
-
-    def __bool__(self) -> bool:
-        return bool(self.missing or self.surplus)
-
-
-def difference(units: Units, service: Service) -> Difference:
-    """Return how the replicas of a service on this host differ from the wanted ones."""
-    alive = units.alive_of(service)
-    return Difference(
-        missing=[replica for replica in range(1, service.replicas + 1) if replica not in alive],
-        surplus=[service.unit(replica) for replica in alive if replica > service.replicas],
-    )
-
-
-def settle(units: Units, proxy: HostProxy, service: Service, what: Difference, ready_seconds: float) -> None:
-    """Start missing replicas and wait until they are ready; stop surplus ones after their last request."""
-    if what.missing:
-        units.start(*map(service.unit, what.missing))
-        for replica in what.missing:
-            if service.is_proxied:
-                # It may still be drained since it was last stopped.
-                proxy.undrain(service, replica)
-            wait_ready(units, proxy, service, replica, ready_seconds)
-    if what.surplus:
-        stop_after_last_request(units, proxy, [service], what.surplus)
-
-
-def ask_health(service: Service, replica: int) -> tuple[int, str]:
-    """Return status and text of a replica's health check; raise OSError or HTTPException if it does not answer."""
-    address = service.address(replica)
-    with closing(http.client.HTTPConnection(address, service.port, timeout=HEALTH_TIMEOUT_SECONDS)) as line:
-        line.connect()
-        if not service.health:
-            return http.client.OK, ""
-        host = f"localhost:{service.port}" if service.is_standard else service.name
-        line.request("GET", service.health, headers={"Host": host})
-        answer = line.getresponse()
-        return answer.status, answer.read(500).decode(errors="replace").strip()
-
-
-def is_ready(service: Service, replica: int) -> str:
-    """Return why a replica is not ready; empty if it is."""
-    try:
-        status, body = ask_health(service, replica)
-    except (OSError, http.client.HTTPException) as error:
-        return f"{service.address(replica)}:{service.port}{service.health}: {error}"
-    is_no_error = http.client.OK <= status < http.client.BAD_REQUEST
-    return (
-        ""
-        if status == http.client.OK or (service.is_standard and is_no_error)
-        else f"{service.health} answers {status} {body}"
-    )
-
-
-def _problem(units: Units, proxy: HostProxy, service: Service, replica: int) -> str:
-    if not (service.health or service.is_web):
-        is_steady = units.running_seconds(service.unit(replica)) >= STEADY_SECONDS
-        return "" if is_steady else f"it does not keep running for {STEADY_SECONDS} s"
-    if (problem := is_ready(service, replica)) or not service.is_web:
-        return problem
-    if (server := proxy.servers(service).get(replica)) is None:
-        raise FailedError(f"the host proxy has no server for replica {replica} of {service.name}")
-    if server["status"].startswith(("UP", "DRAIN")) and server["check_status"].startswith(PASSED):
-        return ""
-    return f"the host proxy sees replica {replica} as {server['status']} ({server['check_status']})"
-
-
-def wait_ready(
-    units: Units, proxy: HostProxy, service: Service, replica: int, seconds: float, *, max_exits: int = 0
-) -> None:
-    """Wait until a replica is ready and, for a web service, healthy in the host proxy; else raise FailedError.
-
-    With `max_exits`, a replica that exits so often fails at once.
-    """
-    seconds, unit, began = service.start_seconds or seconds, service.unit(replica), time.monotonic()
-    image, before = f"Its image is {service.image}\n" if service.image else "", max_exits and units.exits(unit)
-
-    def problem() -> str:
-        found = _problem(units, proxy, service, replica)
-        if found and max_exits and units.exits(unit) >= before + max_exits:
-            how = "exits at each start" if max_exits > 1 else "has exited at its start"
-            raise FailedError(f"{unit} {how}. {image}{last_words(unit, time.monotonic() - began)}")
-        return found
-
-    if left := wait_while(problem, seconds):
-        raise FailedError(f"{unit} is not ready after {seconds} s: {left}\n{image}{units.journal(unit)}")

@@ -8,15 +8,10 @@ from functools import partial
 
 from ..processes import FailedError
 from ..waiting import wait_for
-from .host import (
-    MAX_EXITS,
-    HostProxy,
-    Service,
-    Units,
-    stop_after_last_request,
-    wait_ready,
-)
+from .host import Service, Units
 from .listening import is_listening
+from .proxy import HostProxy, stop_after_last_request
+from .readiness import MAX_EXITS, wait_ready
 
 
 @dataclass(frozen=True)

@@ -7,17 +7,9 @@ from dataclasses import dataclass, field
 
 from ..processes import FailedError
 from . import stopped
-from .host import (
-    MAX_EXITS,
-    MAX_REPLICAS,
-    STEADY_SECONDS,
-    HostProxy,
-    Service,
-    Units,
-    open_volumes,
-    stop_after_last_request,
-    wait_ready,
-)
+from .host import MAX_REPLICAS, STEADY_SECONDS, Service, Units, open_volumes
+from .proxy import HostProxy, stop_after_last_request
+from .readiness import MAX_EXITS, wait_ready
 from .rolling import Roll
 
 

@@ -24,7 +24,8 @@ from typing import Any
 
 from ..etcd import UnreachableError
 from ..processes import FailedError, notify_systemd, run
-from ..services.host import LOCKS, SINGLETONS, HostProxy, Service, Units, stop_after_last_request
+from ..services.host import LOCKS, SINGLETONS, Service, Units
+from ..services.proxy import HostProxy, stop_after_last_request
 from ..waiting import wait_while
 from .locks import LEASE_SECONDS, Lock, Locks
 from .progress import STUCK_SECONDS, Progress
