@@ -61,8 +61,11 @@ def _drain(inventory: str, host: str, downtime: bool) -> None:
 def _resume(inventory: str) -> None:
     """Bring a drained host back, and wait until it is in all its clusters."""
     from freehold.controller import playbooks
+    from freehold.operations.deploys.broken import Broken
 
-    playbooks.play(inventory, "update", variables={"drain": ""})
+    with (broken := Broken()).noted() as noted:
+        playbooks.play(inventory, "update", variables={"drain": "", **noted})
+    broken.report()
 
 
 @COMMANDS.command(

@@ -6,7 +6,7 @@
     seconds: "{{ base_rollback_seconds }}"
     advice: "{{ __base_ssh_advice }}"
 
-- name: Keep the SSH server's configuration
+- name: Keep the SSH server's configuration  # noqa: no-handler
   freehold.platform.guarded_files:
     name: ssh
     steps: [keep]

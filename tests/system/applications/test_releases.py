@@ -22,7 +22,7 @@ from tests.support.commands import line
 from tests.support.site import Site
 from tests.system.applications.projects import DEPLOY_SECONDS, FIRST, Project, removed_afterwards
 
-pytestmark = pytest.mark.slow("twenty minutes", "releases")
+pytestmark = pytest.mark.slow("half an hour", "releases")
 
 PLAYBOOKS = {"validate", "site", "deploy"}
 
@@ -109,6 +109,7 @@ def test_a_changed_line_needs_no_playbook_and_fails_no_request(hello: Project) -
     assert seen.keys() == {f"{release} {token}" for release in (FIRST, "second") for token in ("first", "none")}
     assert (playbooks(said), answers(hello), containers(hello.site, "orders")) == (set(), {"second"}, others)
     assert f"\nhttps://{hello.domain}/\n" in said
+    assert 0 <= sum(map(float, re.findall(r"sent ([\d.]+) MB", said) or ["inf"])) < 5
     # Each host had a stand-in, and has only its regular replica again.
     for host in hello.site.groups["app"]:
         log = hello.site.ask(host, f"sudo journalctl --unit=svc-hello-pool@2 --since=@{since} --output=cat")
@@ -232,6 +233,22 @@ def test_a_broken_service_stops_no_converge_and_no_other_deploy(hello: Project) 
     assert "failed: other-worker." in run(*with_token(hello, "fifth", "next"), status=1)
     assert answers(hello) == {"fifth"}
     run(*other.prepare("fourth"))
+
+
+def test_a_broken_and_a_stopped_service_hold_up_no_update(hello: Project) -> None:
+    """`drain` and `resume` are the update of one host, without packages."""
+    site, settings = hello.site, "/etc/freehold/services/hello-pool/settings.env"
+    host = min(site.groups["app"], key=lambda host: host in {site.primary(), site.vip_holder()})
+    run("stop", "hello-web")
+    breaks = f"echo API_TOKEN=wrong | sudo tee -a {settings} && sudo systemctl restart svc-hello-pool@1; true"
+    site.ask_all(site.groups["app"], breaks)
+    for words in (["drain", host], ["resume"]):
+        assert "Everything else is done, but these services have failed: hello-pool, hello-web." in run(
+            *words, status=1
+        )
+    site.ask_all(site.groups["app"], f"sudo sed -i /API_TOKEN=wrong/d {settings}")
+    run("start", "hello")
+    health.wait_until_whole(site)
 
 
 def test_a_host_that_was_down_follows_when_it_is_back(hello: Project) -> None:
