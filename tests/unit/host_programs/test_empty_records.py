@@ -34,4 +34,4 @@ def test_backups_are_due_again(damaged: Path, monkeypatch: pytest.MonkeyPatch) -
 def test_a_host_remembers_no_replicas(damaged: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """It reads them from etcd again."""
     monkeypatch.setattr(services, "REMEMBERED", str(damaged))
-    assert services.remembered_spread() == {"replicas": {}, "away": []}
+    assert services.remembered_spread() == {"replicas": {}, "away": [], "stopped": []}

@@ -113,7 +113,7 @@ def test_the_record_keeps_the_first_image_and_notices_another_decision(record: R
     with pytest.raises(ChangedMeanwhileError):
         record.scale("blog", 4, by="you", reason="", seen=0)
     record.note_away(["app2"])
-    assert record.spread() == {"replicas": {"blog": 3}, "away": ["app2"]}
+    assert record.spread() == {"replicas": {"blog": 3}, "away": ["app2"], "stopped": []}
 
 
 def test_only_one_host_gets_a_run(connection: Connection) -> None:
