@@ -375,7 +375,9 @@ def released_services(
 def _may_overlap(service: Mapping[str, Any], groups: dict[str, list[str]]) -> bool:
     """Return whether a host may run more replicas during a release. A volume or a worker can rely on being alone."""
     is_shared = service["kind"] == "web" or len(groups[service["hosts"]]) > 1
-    return is_shared and not (service["volumes"] or service["task"] or service["singleton"])
+    # Twice as many sessions could exceed `connections`.
+    has_sessions = any(service["needs"].get("postgres", {}).get(key) for key in ("owner", "trusted"))
+    return is_shared and not (has_sessions or service["volumes"] or service["task"] or service["singleton"])
 
 
 def release_leaders(services: list[dict[str, Any]], groups: dict[str, list[str]]) -> dict[str, Any]:
