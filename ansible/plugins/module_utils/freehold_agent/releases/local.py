@@ -147,7 +147,8 @@ class Local:
             self._unfinished.unlink(missing_ok=True)
             with suppress(FailedError):
                 steps.stand_by()
-                steps.take_requests()
+                steps.wait(steps.take_requests(), is_patient=False)
+                steps.stop_leftover()
         self._switched_at = 0
 
     def has_image(self, image: str) -> bool:

@@ -22,6 +22,7 @@ import threading
 import time
 from collections.abc import Iterator
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -30,7 +31,7 @@ from ..etcd import UnreachableError
 from ..jobs.record import Runs
 from ..processes import FailedError
 from ..services import listening, stopped
-from ..services.host import LOCK_SECONDS, REMEMBERED, Service, Units, alone, remembered_spread
+from ..services.host import LOCK_SECONDS, REMEMBERED, Service, Units, alone, is_changing, remembered_spread
 from ..services.proxy import HostProxy
 from ..services.record import SCALINGS, Record
 from ..services.scaling import difference, settle
@@ -95,7 +96,9 @@ class Agent:
         for name in self.entries:
             service = self.service(name)
             try:
-                if not service.is_singleton and difference(self.units, service):
+                # The stand-ins of a release must not hold up the other services.
+                what = None if service.is_singleton else difference(self.units, service)
+                if what and not (what.surplus and is_changing(name)):
                     with alone(name, self.config.get("lock_seconds", LOCK_SECONDS)):
                         self._settle(self.service(name))
             except FailedError as error:
@@ -105,6 +108,9 @@ class Agent:
     def _settle(self, service: Service) -> None:
         """Compare again, now that this process has the lock, and start or stop replicas."""
         what = difference(self.units, service)
+        if what.surplus and service.is_proxied and any(one <= service.replicas for one in self.proxy.held(service)):
+            # After a failed release, its stand-ins may be the only replicas that answer.
+            what = replace(what, surplus=[])
         # Without a unit, no playbook has configured the service here yet.
         if not what or not os.path.exists(f"/run/systemd/generator/svc-{service.name}@.service"):
             return
