@@ -113,7 +113,7 @@ def _publish_images(inventory: str, plan: Plan, state: Path) -> dict[str, images
         return _build_and_push(inventory, plan, state)
     except registries.NotInstalledError as error:
         notes.print(f"{error} Running it now.")
-    converge.converge(inventory)
+    converge.apply(inventory)
     return _build_and_push(inventory, plan, state)
 
 

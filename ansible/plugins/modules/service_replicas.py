@@ -238,7 +238,10 @@ class Host:
         stale = [one for one, since in oldest.items() if one.name not in deploying and since < one.changed_at()]
         # A new database has no tables yet.
         renewed = [one.name for one in stale if oldest[one] < one.needs_changed_at()]
-        self._each(Steps.prepare, of=first + renewed, is_locked=False)
+        idle = [one.name for one in oldest if stopped.since(one.name) < one.needs_changed_at()]
+        idle = [name for name in idle if name not in deploying]
+        self._each(Steps.prepare, of=first + renewed + idle, is_locked=False)
+        self._each(lambda one: self._module.check_mode or stopped.forbid(one.service.name), of=idle)
         self.unprepared = list(self.broken)
         self._each(self._stand_by_first, Steps.stand_by)
         # The deploy starts the others. Their recorded image may not run at all, or not with the next one's settings.

@@ -259,11 +259,12 @@ def up(inventory: str, *, recover: bool = False, as_of: int = 0) -> None:
     if run.deploys_shop:
         run.phase("deploy", _deploy)
     converge.deploy_changed(inventory, run.deploys, run.broken, checksum)
-    run.broken.report()
+    run.broken.without(run.broken.stopped).report()
     run.phase("smoke", _test_site)
     seconds = round(time.time() - started, 1)
     _report(run, seconds)
     _print_summary(run, seconds)
+    run.broken.report()
 
 
 def _report(run: Run, seconds: float) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from pathlib import Path
 
 from .. import files
@@ -19,6 +20,11 @@ def _file(name: str) -> Path:
 def is_stopped(name: str) -> bool:
     """Return whether a service must not run on this host."""
     return _file(name).exists()
+
+
+def since(name: str) -> float:
+    """Return when `forbid` was last called; infinity for a service that may run."""
+    return _file(name).stat().st_mtime if is_stopped(name) else math.inf
 
 
 def names() -> list[str]:
