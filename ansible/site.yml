@@ -81,7 +81,6 @@
 
 - name: Configure the backups
   hosts: [postgres, registry]
-  tags: [backup]
   <<: *play
   pre_tasks:
     # This role and the next would otherwise use a folder that does not have the data.
@@ -91,7 +90,7 @@
         version: "{{ topology_postgres_version }}"
       tags: [always]
   roles:
-    - role: backup
+    - {role: backup, tags: [backup]}
 
 - name: Restore the databases after a disaster
   hosts: "{{ ['postgres', 'registry'] if recover | default(false) | bool else '!all' }}"
