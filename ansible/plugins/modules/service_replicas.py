@@ -241,7 +241,7 @@ class Host:
         idle = [one.name for one in oldest if stopped.since(one.name) < one.needs_changed_at()]
         idle = [name for name in idle if name not in deploying]
         self._each(Steps.prepare, of=first + renewed + idle, is_locked=False)
-        self._each(lambda one: self._module.check_mode or stopped.forbid(one.service.name), of=idle)
+        self._each(lambda one: stopped.forbid(one.service.name), of=[] if self._module.check_mode else idle)
         self.unprepared = list(self.broken)
         self._each(self._stand_by_first, Steps.stand_by)
         # The deploy starts the others. Their recorded image may not run at all, or not with the next one's settings.

@@ -52,7 +52,12 @@ def platform(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Platform:
     monkeypatch.setattr(playbooks, "first", lambda *_: {"topology_needs": {"used_by": USED_BY}})
     monkeypatch.setattr(playbooks, "state_folder", lambda _: tmp_path)
     monkeypatch.setattr(playbooks, "play", found.play)
-    monkeypatch.setattr(converge, "apply", lambda name: (found.play(name, "site"), Broken())[1])
+
+    def apply(name: str) -> Broken:
+        found.play(name, "site")
+        return Broken()
+
+    monkeypatch.setattr(converge, "apply", apply)
     found.write("blog", [{"name": "blog-web"}], record.Owner("blog"))
     return found
 
