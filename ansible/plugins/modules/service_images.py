@@ -7,6 +7,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.etcd import UnreachableError
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.releases.board import Board
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.releases.image_files import configured
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.host import remembered_spread
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.record import (
@@ -17,6 +18,7 @@ from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.s
     ChangedMeanwhileError,
     Record,
 )
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.waiting import wait_while
 
 DOCUMENTATION = r"""
 module: service_images
@@ -24,7 +26,7 @@ short_description: Read the record of each service's image, and read or write th
 description:
   - C(read) returns the recorded image of each service, and its number of replicas if a playbook or the autoscaler set
     it. A service without a record gets the first image from the inventory. If etcd does not answer, it is the image
-    that is configured on this host.
+    that is configured on this host. It first waits up to five minutes for releases that are under way.
   - C(listed) returns the histories of all services that were ever recorded.
   - C(scaled) records the number of replicas of a service on all hosts together, or the number of hosts of a tier.
 options:
@@ -74,14 +76,19 @@ histories:
   returned: for C(listed)
 """
 
+RELEASE_SECONDS = 300
+
 
 def read(module: AnsibleModule) -> None:
     """Return the image of each service; fail if one is unknown."""
     services: list[dict[str, Any]] = module.params["services"]
-    record = Record(module.params["record"])
+    record = Board(module.params["record"])
     images, unrecorded, reachable, why = {}, [], True, ""
     undeclared = []
     try:
+        # Their replicas already have an image that is not recorded yet. The playbook would put the previous one back.
+        names = [] if module.check_mode else [one["name"] for one in services]
+        wait_while(lambda: any(map(record.view().order, names)), RELEASE_SECONDS, 0.5)
         spread = record.spread()
     except UnreachableError as error:
         reachable, why, spread = False, str(error), remembered_spread()

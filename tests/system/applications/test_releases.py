@@ -212,10 +212,13 @@ def test_a_failed_first_deploy_leaves_no_entry(hello: Project) -> None:
 
 
 def test_two_deploys_run_at_once(hello: Project) -> None:
-    other = Project(hello.site, "other")
+    other, since = Project(hello.site, "other"), int(time.time())
     with ThreadPoolExecutor() as pool:
         list(pool.map(lambda words: run(*words), [other.prepare("fourth"), with_token(hello, "fourth", "next")]))
     assert answers(hello) == answers(other) == {"fourth"}
+    # The playbook of the first deploy has not put the previous image of the second back.
+    ask = f"sudo journalctl --unit=freehold-releases --since=@{since} | grep -c 'hello-pool: replaced'"
+    assert set(hello.site.ask_all(hello.site.groups["app"], ask).values()) == {"1\n"}
 
 
 def test_a_broken_service_stops_no_converge_and_no_other_deploy(hello: Project) -> None:
