@@ -122,7 +122,7 @@ class Hosts:
             with socket.socket() as probe:
                 return not probe.connect_ex(("127.0.0.1", self.ports[name]))
 
-        assert wait_for(listens, 30), (own / "sshd.log").read_text("utf-8")
+        assert wait_for(listens, 60), (own / "sshd.log").read_text("utf-8")
 
     def stop(self, name: str) -> None:
         """Stop the SSH server of a host, if it runs."""

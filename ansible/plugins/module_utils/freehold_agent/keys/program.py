@@ -20,7 +20,6 @@ import platform
 import signal
 import subprocess
 import sys
-import threading
 import time
 from collections.abc import Mapping
 from contextlib import suppress
@@ -153,14 +152,8 @@ def _take_place(key: Key) -> None:
 
 
 def _end_after(seconds: float) -> None:
-    def end() -> None:
-        with suppress(OSError):
-            os.write(sys.stderr.fileno(), f"A deploy key has {seconds} s for this command.\n".encode())
-        os._exit(1)
-
-    timer = threading.Timer(seconds, end)
-    timer.daemon = True
-    timer.start()
+    signal.signal(signal.SIGALRM, lambda *_: sys.exit(f"A deploy key has {seconds} s for this command."))
+    signal.setitimer(signal.ITIMER_REAL, seconds)
 
 
 def main(file: str, name: str, command: str) -> None:
