@@ -273,6 +273,12 @@ class Units:
             said = (last_words(unit, time.monotonic() - began) for unit in units)
             raise FailedError("\n".join([f"{', '.join(units)} failed.", *dict.fromkeys(said)]))
 
+    def start_replicas(self, service: Service, replicas: list[int]) -> None:
+        """Start replicas again. Each has a new MAC address, and the kernel would use the last one for up to 45 s."""
+        self.start(*map(service.unit, replicas))
+        for replica in replicas:
+            run("ip", "neighbour", "flush", "to", service.address(replica), check=False)
+
     def stop(self, *units: str) -> None:
         """Stop units. Each container gets its time to finish."""
         run("systemctl", "stop", *units)

@@ -84,7 +84,7 @@ class Roll:
         service = self.service
         # A worker may end after each batch, and a strict service of a released inventory until its stores are up.
         max_exits = 1 if service.is_web and service.is_standard else MAX_EXITS
-        self.units.start(*map(service.unit, replicas))
+        self.units.start_replicas(service, replicas)
         for replica in replicas:
             wait_ready(self.units, self.proxy, service, replica, self.ready_seconds, max_exits=max_exits)
             if must_listen and not wait_for(partial(is_listening, service.name, replica), self._seconds):
