@@ -352,7 +352,7 @@ def services(listing: Listing) -> dict[str, dict[str, Any]]:
     return found
 
 
-def status(shown: str, etcd_port: str, broker: str, vip: str = "") -> dict[str, Any]:
+def status(shown: str, etcd_port: str, broker: str = "", vip: str = "") -> dict[str, Any]:
     """Return the state of this host and its clusters.
 
     `shown` has UNIT:PACKAGE for each unit, with commas. Only the host with the address `broker` lists the queues.
