@@ -6,6 +6,7 @@
     seconds: "{{ base_rollback_seconds }}"
     advice: "{{ __base_ssh_advice }}"
 
+# Not a handler: it must follow the logins at once, before the timer restores the previous configuration.
 - name: Keep the SSH server's configuration  # noqa: no-handler
   freehold.platform.guarded_files:
     name: ssh
