@@ -1,8 +1,13 @@
 """The results of tasks as JSON, for a command that works with them."""
 
+from contextlib import nullcontext
+from typing import Any
+
+from ansible.executor.stats import AggregateStats
+from ansible.executor.task_result import CallbackTaskResult
 from ansible_collections.ansible.posix.plugins.callback.json import CallbackModule as Json
 
-from freehold.ansible_compat.masking import mask_nothing
+from freehold.ansible_compat.masking import leave_short_values, unmasked
 
 DOCUMENTATION = r"""
 name: answers
@@ -10,7 +15,7 @@ type: stdout
 short_description: Results as JSON, with their secrets
 description:
   - The command C(freehold) selects this callback to read variables and the answers of hosts. It is like
-    C(ansible.posix.json), but masks no secrets, so its output must not go to a log.
+    C(ansible.posix.json), but masks secrets only in failures, so its output must not go to a log.
 requirements: []
 """
 
@@ -21,9 +26,19 @@ class CallbackModule(Json):
     CALLBACK_NAME = "freehold.platform.answers"
 
     def __init__(self) -> None:
-        """Turn the masking off."""
+        """Keep the reasons of failures readable."""
         super().__init__()
-        mask_nothing()
+        leave_short_values()
+
+    def _record_task_result(self, on_info: dict[str, bool], result: CallbackTaskResult, **more: Any) -> None:  # noqa: ANN401
+        # Commands show the reason of a failure to the user.
+        with nullcontext() if result.is_failed() or result.is_unreachable() else unmasked():
+            super()._record_task_result(on_info, result, **more)
+
+    def v2_playbook_on_stats(self, stats: AggregateStats) -> None:
+        """Print the results as they were recorded."""
+        with unmasked():
+            super().v2_playbook_on_stats(stats)
 
     def get_option(self, _name: str) -> int:
         """Return 0: the output has neither custom statistics nor indentation."""

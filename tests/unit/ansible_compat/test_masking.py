@@ -1,5 +1,6 @@
 """Ansible masks the values of a vault in its output. Commands still get them, and messages stay readable."""
 
+import json
 import os
 import subprocess
 from pathlib import Path
@@ -54,3 +55,20 @@ def test_a_log_hides_passwords_and_nothing_else(
     with pytest.raises(CommandError, match=r"^here: Break\n192.0.2.11 \$REDACTED\$ \$REDACTED\$\n"):
         playbooks.run("play", inventory, Phase("site"), tmp_path / "log")
     assert "ok=1 " in (tmp_path / "log").read_text()
+
+
+def test_the_reason_of_a_failure_hides_passwords(
+    inventory: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Commands print it."""
+    tasks = [{"fail": {"msg": "{{ address }} {{ passphrase }}"}}]
+    (tmp_path / "play.yml").write_text(yaml.safe_dump([{"hosts": "all", "tasks": tasks}]))
+    monkeypatch.setattr(playbooks, "playbook", lambda _: str(tmp_path / "play.yml"))
+    assert playbooks.answers(inventory, "all", "play")["here"]["msg"] == "192.0.2.11 $REDACTED$"
+
+
+def test_the_list_of_an_inventory_has_its_addresses(inventory: str, tmp_path: Path) -> None:
+    (tmp_path / "site/added.yml").write_text("plugin: freehold.platform.added_hosts\n")
+    command = ["ansible-inventory", "-i", f"inventories/{inventory}", "--host", "here"]
+    printed = subprocess.run(command, text=True, check=True, capture_output=True, cwd=paths.project())
+    assert json.loads(printed.stdout)["address"] == "192.0.2.11"
