@@ -23,6 +23,7 @@ SOURCES = HOME if IN_CHECKOUT else PACKAGE / "sources"
 APP = SOURCES / "app"
 
 VARIABLE = "FREEHOLD_PROJECT"
+PASSWORD_FILE = "ANSIBLE_VAULT_PASSWORD_FILE"  # noqa: S105  (the name of a variable)
 # How the ansible.cfg of a project begins.
 CREATED = "# Created by `freehold init`."
 

@@ -10,8 +10,6 @@ from freehold import paths
 from freehold.commands.application import INVENTORY
 from freehold.controller.links import LAB
 
-PASSWORD_FILE = "ANSIBLE_VAULT_PASSWORD_FILE"  # noqa: S105  (the name of a variable)
-
 
 def choose_inventory(context: click.Context) -> None:
     """Make the only inventory of a project without a lab the default."""
@@ -32,4 +30,4 @@ def find_vault_password(inventory: str) -> None:
     with suppress(OSError, paths.NoProjectError):
         settings = (paths.project() / "ansible.cfg").read_text(errors="replace")
         if (file := paths.vault_password(inventory)).is_file() and not re.search(r"(?m)^(ask_)?vault_", settings):
-            os.environ[PASSWORD_FILE] = str(file)
+            os.environ[paths.PASSWORD_FILE] = str(file)

@@ -207,7 +207,7 @@ def _answers(source: str, hosts: str, command: list[str]) -> dict[str, dict[str,
     for name in ("ANSIBLE_CALLBACKS_ENABLED", "ANSIBLE_DEBUG", "ANSIBLE_VERBOSITY"):
         env.pop(name, None)  # their lines would be mixed into the JSON
     if source.endswith(","):
-        env.pop("ANSIBLE_VAULT_PASSWORD_FILE", None)  # `freehold init` creates the file later
+        env.pop(paths.PASSWORD_FILE, None)  # `freehold init` creates the file later
     full = [command[0], "-i", source, *command[1:]]
     printed = subprocess.run(full, capture_output=True, text=True, check=False, env=env, cwd=paths.project())
     try:

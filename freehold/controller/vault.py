@@ -15,12 +15,11 @@ from freehold.controller import playbooks, secrets
 from freehold.errors import UserError
 
 ENCRYPTED = b"$ANSIBLE_VAULT"
-PASSWORD_FILE = "ANSIBLE_VAULT_PASSWORD_FILE"  # noqa: S105  (the name of a variable)
 
 
 def password_file(inventory: str) -> Path:
     """Return the file with the password of an inventory's vault, or the place for a new one."""
-    return Path(os.environ.get(PASSWORD_FILE) or paths.vault_password(inventory)).expanduser()
+    return Path(os.environ.get(paths.PASSWORD_FILE) or paths.vault_password(inventory)).expanduser()
 
 
 def _values(text: str) -> dict[str, Any]:

@@ -39,7 +39,7 @@ def line(inventory: str, services: str, file: Path) -> str:
     key = _public_key(file)
     for name in services.split(","):
         playbooks.service(inventory, name)
-    kept = {name: os.environ[name] for name in ("ANSIBLE_VAULT_PASSWORD_FILE", "FREEHOLD_LAB") if name in os.environ}
+    kept = {name: os.environ[name] for name in (paths.PASSWORD_FILE, "FREEHOLD_LAB") if name in os.environ}
     variables = [f"{name}={value}" for name, value in kept.items()]
     command = ["env", "-C", str(paths.project()), *variables, sys.executable, "-m", ENTRY_POINT, inventory, services]
     if unusable := next((word for word in command if re.search(r"[\\\r\n]", word)), ""):

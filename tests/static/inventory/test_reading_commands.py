@@ -14,7 +14,7 @@ import yaml
 from freehold import cli, paths
 from freehold.compose import record
 from freehold.controller import playbooks, specs
-from freehold.controller.vault import PASSWORD_FILE, Vault
+from freehold.controller.vault import Vault
 from freehold.errors import UserError
 from freehold.model.needs.bucket import bucket_keys
 from freehold.model.passwords import needs_password
@@ -22,6 +22,7 @@ from freehold.operations.monitoring import go_live
 from freehold.operations.security import access
 from freehold.operations.services import buckets
 from freehold.operations.services.databases import Database
+from freehold.paths import PASSWORD_FILE
 from freehold.sample import token
 from freehold.service_data.secret_versions import GIVEN, Secret
 from tests import ROOT
