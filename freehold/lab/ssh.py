@@ -6,6 +6,7 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
+from freehold import files
 from freehold.lab.debian import USER
 from freehold.lab.machine import LabError, run
 from freehold.lab.state import LabState
@@ -63,7 +64,7 @@ def pin(lab: LabState, address: str, key: str | None) -> None:
         if key:
             kept.append(f"{address} {' '.join(key.split()[:2])}")
         if kept != lines:
-            lab.known_hosts.write_text("".join(f"{line}\n" for line in kept), encoding="utf-8")
+            files.replace(lab.known_hosts, "".join(f"{line}\n" for line in kept), 0o600)
             hang_up(lab, address)
 
 
