@@ -217,8 +217,11 @@ def test_secrets(site: Site, drill: Drill) -> None:
     assert set(logins.accepted(site, new)) == set(logins.CHECKS)
     # Only the keys of stored data stay on the hosts.
     gone = [old[name] for name in rotation.WAYS if name not in ("orders_field_key", "orders_hmac_key")]
-    search = "sudo grep -rlFf - /etc /var/lib/rabbitmq/.erlang.cookie || test $? = 1"
-    left = site.ask_all(site.addresses, search, "\n".join([*gone, "orders_rotation", "patroni_rotation"]))
+    search = "sudo grep -rlFf - {} /etc /var/lib/rabbitmq/.erlang.cookie || test $? = 1"
+    assert site.ask_all(site.addresses, search.format(""), "\n".join(gone)) == dict.fromkeys(site.addresses, "")
+    # The quotas always name the spare users, so that they also hold during a rotation.
+    spares = search.format("--exclude=database-quota.json")
+    left = site.ask_all(site.addresses, spares, "orders_rotation\npatroni_rotation")
     assert left == dict.fromkeys(site.addresses, "")
     # The backups from before are still readable, and the old passphrase opens none of the new secrets.
     freehold("backup", "--test", seconds=LONG_SECONDS)
