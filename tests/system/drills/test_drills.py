@@ -217,12 +217,12 @@ def test_secrets(site: Site, drill: Drill) -> None:
     assert set(logins.accepted(site, new)) == set(logins.CHECKS)
     # Only the keys of stored data stay on the hosts.
     gone = [old[name] for name in rotation.WAYS if name not in ("orders_field_key", "orders_hmac_key")]
-    search = "sudo grep -rlFf - {} /etc /var/lib/rabbitmq/.erlang.cookie || test $? = 1"
-    assert site.ask_all(site.addresses, search.format(""), "\n".join(gone)) == dict.fromkeys(site.addresses, "")
-    # The quotas always name the spare users, so that they also hold during a rotation.
-    spares = search.format("--exclude=database-quota.json")
-    left = site.ask_all(site.addresses, spares, "orders_rotation\npatroni_rotation")
+    search = "sudo grep -rlFf - /etc /var/lib/rabbitmq/.erlang.cookie || test $? = 1"
+    left = site.ask_all(site.addresses, search, "\n".join([*gone, "patroni_rotation"]))
     assert left == dict.fromkeys(site.addresses, "")
+    # A database's quota always names its spare user, so that it also holds during a rotation.
+    named = site.ask_all(site.addresses, search, "orders_rotation")
+    assert named == dict.fromkeys(site.addresses, "/etc/freehold/database-quota.json\n")
     # The backups from before are still readable, and the old passphrase opens none of the new secrets.
     freehold("backup", "--test", seconds=LONG_SECONDS)
     assert json.loads(freehold("backups", "--json"))["places"]["buckets"]["backups"][0]["time"] < began
