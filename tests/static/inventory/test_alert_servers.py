@@ -57,8 +57,8 @@ def test_a_running_platform_is_not_refused(inventory: Inventory, given: dict[str
 def test_a_host_that_is_not_refused_gets_a_warning(
     inventory: Inventory, given: dict[str, Any], capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """The command line shows it."""
-    fitting = json.dumps(given | {"__base_rules": [], "__preflight_fits": []})
+    """The command line shows it. This machine counts as fitting and fast."""
+    fitting = json.dumps(given | {"__base_rules": [], "__preflight_fits": [], "__preflight_slow": []})
     command = ["ansible-playbook", "-i", str(inventory.write()), "--limit", "ops1", "-e", fitting, PLAYBOOK]
     env = playbooks.environment(
         ANSIBLE_STRATEGY="linear", FREEHOLD_LAB="inventory-test", ANSIBLE_STDOUT_CALLBACK=CALLBACK
