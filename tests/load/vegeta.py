@@ -38,6 +38,9 @@ ANSWER_SECONDS = 10  # one more than the edge tries
 MOST_OPEN = 990
 AT_ONCE = 8  # without a rate
 UNPACED_SECONDS = 600
+# Go 1.27 begins TLS with P-384 instead of X25519. That costs more than a request, and each request that waits needs a
+# new connection, so a short pause would become an overload.
+_GO = {"GOGC": "400", "GODEBUG": "tlsdemote256ecc=0"}
 _GROUP, _MAX_SHARES = Path("/sys/fs/cgroup/cpu/freehold-load"), 262144
 _CACHE_HIT = re.compile(rb"^cache-status:.*\bedge; *hit", re.IGNORECASE | re.MULTILINE)
 _RETRY_AFTER = re.compile(rb"^retry-after:", re.IGNORECASE | re.MULTILINE)
@@ -113,7 +116,7 @@ class Attack:
         """Send all requests, and return after the last answer."""
         direct = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
         command = [str(program()), "attack", *self.options, f"-output={self.results}"]
-        subprocess.run(command, check=True, env=direct | {"GOGC": "400"}, preexec_fn=_go_first)
+        subprocess.run(command, check=True, env=direct | _GO, preexec_fn=_go_first)
 
     def answers(self) -> list[Answer]:
         """Return an answer for each request that was sent."""

@@ -1,8 +1,10 @@
 """A request of `make bench` must not become much more expensive. The unit is an empty handler on the same machine."""
 
+import socket
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -42,6 +44,18 @@ def empty_ms() -> Iterator[Callable[[int], float]]:
             yield measure
         finally:
             granian.terminate()
+
+
+def test_the_generator_begins_tls_with_x25519() -> None:
+    """With another key exchange, the benchmark would depend on the Go that has built the generator."""
+    vegeta.program()
+    with ThreadPoolExecutor() as pool, socket.create_server(("127.0.0.1", 0)) as server:
+        server.settimeout(60)
+        pool.submit(vegeta.send, Server(f"https://127.0.0.1:{server.getsockname()[1]}"), [Request("/")])
+        with server.accept()[0] as client, client.makefile("rb") as stream:
+            hello = stream.read(int.from_bytes(stream.read(5)[3:]))
+    # The extension key_share, its two lengths, the group X25519, and the length of its key.
+    assert bytes.fromhex("0033 0026 0024 001d 0020") in hello
 
 
 def check_cost(site: Site, rate: int, empty_ms: Callable[[int], float]) -> None:
