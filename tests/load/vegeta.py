@@ -38,8 +38,8 @@ ANSWER_SECONDS = 10  # one more than the edge tries
 MOST_OPEN = 990
 AT_ONCE = 8  # without a rate
 UNPACED_SECONDS = 600
-# Go 1.27 begins TLS with P-384 instead of X25519. That costs more than a request, and each request that waits needs a
-# new connection, so a short pause would become an overload.
+# GODEBUG makes Go 1.27 begin TLS with X25519 instead of the slower P-384. Each request that waits needs a new
+# connection, so slow handshakes would turn a short pause into an overload.
 _GO = {"GOGC": "400", "GODEBUG": "tlsdemote256ecc=0"}
 _GROUP, _MAX_SHARES = Path("/sys/fs/cgroup/cpu/freehold-load"), 262144
 _CACHE_HIT = re.compile(rb"^cache-status:.*\bedge; *hit", re.IGNORECASE | re.MULTILINE)
