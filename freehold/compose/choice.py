@@ -54,7 +54,7 @@ class Choice:
             self.questions.append(
                 f"Deploy {name} too? If it is only for development, give `--compose {main}` once instead."
             )
-        elif name not in (inventory.files_of(project) or ()):
+        elif name not in inventory.files_of(project):
             self.notes.append(
                 f"{name} is not read, as in the last deploy. To add it, give `--compose {main} --compose {name}` once."
             )
@@ -67,12 +67,10 @@ class Choice:
         if self.is_named or project not in inventory.projects:
             return
         last, advice = inventory.files_of(project), "Name each file with --compose once."
-        if self.further != (last or []):
+        if self.further != last:
             before = f"also read {', '.join(last)}" if last else "read only the main file"
             now = ", ".join(self.names)
             self.problems.append(f"The last deploy {before}, but this one reads {now}. Check COMPOSE_FILE. {advice}")
-        elif last is None and self.names[0] == NAMES[-2] and (self.folder / NAMES[-1]).is_file():
-            self.problems.append(f"The last deploy read {NAMES[-1]}, but Compose prefers {NAMES[-2]}. {advice}")
 
 
 def main_file(place: Path, names: Sequence[str] = NAMES) -> Path | None:

@@ -1,7 +1,7 @@
 """`x-freehold` of a service: keys of its entry that the file sets itself."""
 
 import re
-from collections.abc import Collection, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from freehold.compose.fields import NUMBER
@@ -15,14 +15,14 @@ REPLACING = (
     *("drain_seconds", "egress", "secrets", "pre_deploy_secrets", "aliases", "schedules", "waf", "limits", "publish"),
     *("hang_seconds", "confinement", "singleton", "start_seconds", "disk_mb"),
 )
-COMBINED = ("name", "skip", "needs", "settings", "writable", *COMMANDS)
+COMBINED = ("name", "skip", "needs", "settings", "writable", "calls", "replace", *COMMANDS)
 # Lists, for which a single name is enough.
 NAMES = ("egress", "secrets", "pre_deploy_secrets")
 
 
-def apply(service: Service, more: Collection[str] = ()) -> None:
-    """Replace keys of the entry. The caller reads the keys in `more`."""
-    known = sorted((*REPLACING, *COMBINED, *more))
+def apply(service: Service) -> None:
+    """Replace keys of the entry."""
+    known = sorted((*REPLACING, *COMBINED))
     for key, value in service.extension.values.items():
         if key in REPLACING and value is not None:
             service.entry[key] = typed([value] if key in NAMES and isinstance(value, str) else value)

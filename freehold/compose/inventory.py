@@ -43,8 +43,8 @@ class Inventory:
     # The projects and services that have a deploy key.
     keyed: Collection[str] = ()
 
-    def files_of(self, project: str) -> list[str] | None:
-        """Return the further Compose files of a project's last deploy, or None if that recorded none."""
+    def files_of(self, project: str) -> list[str]:
+        """Return the further Compose files of a project's last deploy."""
         return self.owners.get(project, record.Owner()).files
 
     @classmethod

@@ -5,14 +5,12 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from freehold.compose import mounts, standard
-from freehold.compose.document import PROJECT, Document
+from freehold.compose import entries, mounts
+from freehold.compose.document import Document
 from freehold.compose.fields import Fields
 from freehold.compose.grants import SAMPLE_SHOP, Reach
 from freehold.compose.inventory import Inventory
-from freehold.compose.legacy import services as legacy
-from freehold.compose.legacy import upgrade
-from freehold.compose.project import STANDARD, TITLES, Project, Store
+from freehold.compose.project import TITLES, Project, Store
 from freehold.compose.record import Owner
 from freehold.compose.service import Declared, Service
 from freehold.compose.texts import short_name, slug
@@ -80,8 +78,7 @@ def make(
         _check_reach(plan, document, inventory)
         return plan
     _prepare(project, document, declared or {})
-    is_standard = _is_standard(document, inventory)
-    (standard.fill if is_standard else legacy.fill)(project)
+    entries.fill(project)
     plan.previous, plan.applications, plan.replaced = project.previous, project.applications, project.stores
     plan.problems += project.problems
     plan.notes += project.notes
@@ -89,23 +86,11 @@ def make(
         one.problems += [f"{text}." for text in text_problems(one.entry)]
     _check_clashes(plan, inventory)
     _check_reach(plan, document, inventory)
-    plan.owner = replace(plan.owner, defaults=STANDARD * is_standard, domain=project.domain)
+    plan.owner = replace(plan.owner, domain=project.domain)
     _check_volumes(plan)
     _check_file(plan, document)
     plan.questions += chosen.questions + _questions(plan)
-    if plan.previous and inventory.files_of(name) is None:
-        _check_upgrade(plan, document, inventory)
     return plan
-
-
-def _is_standard(document: Document, inventory: Inventory) -> bool:
-    """Return whether the project has the standard defaults: it is new, has recorded them, or its file asks for them."""
-    given = Fields(document.content, f"{document.choice.files[0].name}: ").below("x-freehold")
-    if given.values.keys() - {"defaults"}:
-        raise given.wrong("defaults", "its only key at the top of the file. Put the others below a service")
-    owner = inventory.owners.get(document.project)
-    is_new = not owner and document.project not in inventory.projects
-    return bool(given.text("defaults", STANDARD, STANDARD)) or is_new or (owner or Owner()).defaults == STANDARD
 
 
 def _prepare(project: Project, document: Document, declared: Mapping[str, Declared]) -> None:
@@ -148,16 +133,6 @@ def _questions(plan: Plan) -> list[str]:
         *own,
         *(f"Stop and remove {name}? The data of its needs stays." for name in plan.removed),
     ]
-
-
-def _check_upgrade(plan: Plan, document: Document, inventory: Inventory) -> None:
-    """Report what differs for a project that Freehold 0.1.0 deployed."""
-    plan.questions += upgrade.questions(plan.applications, plan.previous, inventory)
-    if PROJECT in document.parser.named and (left := _left_volumes(plan)):
-        plan.problems.append(
-            f"volumes: the last deploy mounted {', '.join(left)}, when ${{{PROJECT}}} had no value. To keep the "
-            "files, write that name without the variable."
-        )
 
 
 def _route(route: Mapping[str, Any]) -> tuple[str, ...]:
@@ -220,7 +195,7 @@ def _left_volumes(plan: Plan) -> list[str]:
 def _check_volumes(plan: Plan) -> None:
     """Report volumes that get the same name, and those of the last deploy that no service mounts."""
     if left := _left_volumes(plan):
-        plan.notes.append(f"No service mounts the volume {', '.join(left)} any more. Its files stay.")
+        plan.questions.append(f"Run without the volume {', '.join(left)}, which no service mounts? Its files stay.")
     sources = {mount.source for one in plan.applications for mount in mounts.of(one) if mount.kind == "volume"}
     if alike := sorted(one for one in sources if sum(slug(other) == slug(one) for other in sources) > 1):
         plan.problems.append(f"volumes: {' and '.join(alike)} would get the same name. Rename one of them.")
@@ -230,6 +205,8 @@ def _check_file(plan: Plan, document: Document) -> None:
     for key in document.content:
         if key not in TOP_KEYS and not key.startswith("x-"):
             plan.problems.append(f"{key}: not supported at the top of the file. Put everything below `services`.")
+    if "x-freehold" in document.content:
+        plan.notes.append("x-freehold: it has no effect at the top of the file. Put its keys below a service.")
     if not plan.applications and not plan.previous:
         plan.problems.append("The file has no application to deploy. Check `profiles` and `x-freehold`.")
     if unset := sorted(document.parser.unset):

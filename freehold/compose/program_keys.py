@@ -1,4 +1,4 @@
-"""The keys of a service that describe its program in the same way with either defaults."""
+"""The keys of a service that describe its program."""
 
 import re
 from typing import Any

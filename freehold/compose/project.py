@@ -6,9 +6,7 @@ from typing import Any
 from freehold.compose.inventory import Inventory
 from freehold.compose.service import Service
 
-STANDARD = "standard"
 BY_EDGE = "replaced by the edge"
-SWITCH = f"`x-freehold: {{defaults: {STANDARD}}}` at the top of the file"
 TITLES = {"postgres": "PostgreSQL", "valkey": "Valkey", "rabbitmq": "RabbitMQ"}
 
 
@@ -20,7 +18,6 @@ class Store:
     kind: str
     options: dict[str, Any]
     limits: str = ""
-    databases: set[str] = field(default_factory=set)
 
 
 @dataclass

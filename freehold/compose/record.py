@@ -25,14 +25,13 @@ HEAD = "---\n# Written by `freehold deploy` from Compose files. Commit it, and m
 class Owner:
     """Where the file of a project comes from, and the names of all services and stores that it has had, by kind.
 
-    `files` are the Compose files of its last deploy other than the main one. 0.1.0 recorded none. `defaults` is
-    `standard`, or empty for those of 0.1.0. `domain` is the last one that a deploy was given.
+    `files` are the Compose files of its last deploy other than the main one. `domain` is the last one that a deploy
+    was given.
     """
 
     source: str = ""
     names: dict[str, list[str]] = field(default_factory=dict)
-    files: list[str] | None = None
-    defaults: str = ""
+    files: list[str] = field(default_factory=list)
     domain: str = ""
 
 
@@ -64,7 +63,10 @@ def read(file: Path, variable: str = VARIABLE) -> dict[str, Any]:
 def owners(file: Path) -> dict[str, Owner]:
     """Return what each project owns."""
     try:
-        return {project: Owner(**values) for project, values in read(file, OWNERS).items()}
+        return {
+            project: Owner(**{key: value for key, value in values.items() if key != "defaults"})  # of format 4
+            for project, values in read(file, OWNERS).items()
+        }
     except TypeError, AttributeError:
         raise UserError(f"{file}: each of {OWNERS} can have {', '.join(asdict(Owner()))}. Restore the file.") from None
 
@@ -83,9 +85,7 @@ def changed(
         for key, value in (pair for entry in listed.value for pair in entry.value):
             if key.value == "archive":  # a template that 0.1.0 wrote, and never a user's text
                 value.tag, value.style = "tag:yaml.org,2002:str", '"'
-    # Without the empty keys, a project with the defaults of 0.1.0 keeps its record.
-    given = {project: {key: value for key, value in asdict(owner).items() if value != ""}} if owner else {}
-    owned = read(file, OWNERS) | given
+    owned = read(file, OWNERS) | ({project: asdict(owner)} if owner else {})
     text = yaml.serialize(root, allow_unicode=True, width=1000)
     text += secrets.as_yaml({NAMES: read(file, NAMES) | names, OWNERS: owned})
     files.replace(file, HEAD + text)

@@ -19,21 +19,21 @@ IN_COMMAND = (
 )
 
 
-def split(service: Service, *, has_files: bool = False) -> dict[str, str]:
+def split(service: Service) -> dict[str, str]:
     """Return the settings of a service, and put its other variables into its `secrets`.
 
-    With `has_files`, a value of several lines becomes an item of the entry's `files`. So does a secret with a name
-    that the vault lacks, such as db.password.
+    A value of several lines becomes an item of the entry's `files`. So does a secret with a name that the vault
+    lacks, such as db.password.
     """
     settings = {}
     for name, value in service.environment.items():
         looks_secret = SECRET_NAME.search(name) or SECRET_VALUE.search(value) or _has_secret_variable(value)
         # The vault has no names such as spring.profiles.active.
         is_secret = looks_secret or (isinstance(value, Filled) and re.fullmatch(service_secrets.NAME, name))
-        stored = _in_vault(name) if has_files else name
+        stored = _in_vault(name)
         if not re.fullmatch(SETTING, name):
             service.problems.append("environment: write each variable as NAME=value, without a space in the name.")
-        elif re.search("[\r\n]", value) and (not has_files or PLACEHOLDER.search(value)):
+        elif re.search("[\r\n]", value) and PLACEHOLDER.search(value):
             service.problems.append(f"environment: {name} must be one line. Encode it, for example with base64.")
         elif PLACEHOLDER.search(value) and _has_secret_variable(value):
             service.problems.append(f"environment: {name} has both a placeholder and a secret. Use two variables.")
@@ -48,7 +48,7 @@ def split(service: Service, *, has_files: bool = False) -> dict[str, str]:
                 service.problems.append(f"environment: {name} must have at most {service_secrets.MAX_BYTES} bytes.")
         else:
             settings[name] = value
-        if has_files and (re.search("[\r\n]", value) or (stored != name and stored in service.secrets)):
+        if re.search("[\r\n]", value) or (stored != name and stored in service.secrets):
             body = {"secret": stored} if stored in service.secrets else {"content": settings.pop(name, "")}
             service.entry.setdefault("files", []).append({"path": f"/run/variables/{name}", "variable": name, **body})
     return settings
@@ -83,11 +83,3 @@ def hide_scripts(service: Service) -> None:
             service.problems.append(f"{key}: {IN_COMMAND}")
         elif service.previous.get(key) != words:
             service.questions.append(f"Write the {key} of {service.key} into the inventory, with the secret in it?")
-
-
-def check_commands(service: Service) -> None:
-    """Report commands with a secret, because the inventory and the hosts' units show them."""
-    for key in COMMANDS:
-        for text in service.holder(key).texts(key):
-            if SECRET_VALUE.search(text) or _has_secret_variable(text):
-                service.problems.append(f"{key}: {IN_COMMAND}")

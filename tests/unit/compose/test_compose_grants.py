@@ -41,7 +41,7 @@ INVENTORY = Inventory(
 ONLY_ITS_OWN = (
     "kind number port health metrics hosts replicas scaling memory_mb cpus drain_seconds aliases schedules waf limits "
     "publish hang_seconds skip settings writable entrypoint command pre_deploy confinement singleton start_seconds "
-    "disk_mb"
+    "disk_mb replace"
 )
 
 
@@ -133,7 +133,7 @@ def test_its_own_needs_no_grant(tmp_path: Path, web: str) -> None:
 
 def test_each_key_is_judged_or_concerns_only_the_service() -> None:
     judged = {key.partition(".")[0] for key in uses.KEYS} | {"routes"}
-    assert {*extension.REPLACING, *extension.COMBINED} == judged | set(ONLY_ITS_OWN.split())
+    assert {*extension.REPLACING, *extension.COMBINED} == {*judged, "calls", *ONLY_ITS_OWN.split()}
     assert {kind for kind, need in KINDS.items() if "name" in keys(need)} <= set(grants.OWNED)
     assert set(grants.FREE["egress"].split()) == set(components.endpoints(components.PORTS))
 

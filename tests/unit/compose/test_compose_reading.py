@@ -281,30 +281,10 @@ def test_other_files_than_in_the_last_deploy_must_be_named(tmp_path: Path) -> No
         assert record.owners(file)["shop"].files == ["prod.yaml"]
 
 
-def test_a_released_project_is_asked_about_values_that_change(tmp_path: Path) -> None:
-    def files(mode: str, key: str) -> Files:
-        return {
-            "compose.yaml": f"{WEB}    env_file: a\n    environment: {{MODE: {mode}, B: b}}",
-            "a": f"KEY={key}\nC=c",
-        }
-
-    # The quotes give the values that 0.1.0 read without them.
-    before = released(planned(tmp_path, files("'0644'", "'a\\vb'")))
-    plan = planned(tmp_path, files("0644", '"a\\vb"'), inventory=before)
-    assert "shop-web: KEY, MODE" in "".join(plan.questions)
-    assert not planned(tmp_path, files("1", "2"), inventory=deployed(plan, before)).questions
-
-
-def test_a_released_project_keeps_the_volume_that_had_no_project_name(tmp_path: Path) -> None:
+def test_a_deploy_asks_before_it_leaves_a_volume_behind(tmp_path: Path) -> None:
     text = f"{WEB}    volumes: ['files:/a']\nvolumes: {{files: {{name: '%s_files'}}}}"
     new = {"compose.yaml": text % "${COMPOSE_PROJECT_NAME}"}
     assert planned(tmp_path, new).applications[0].entry["volumes"] == ["shop-files:/a"]
     before = replace(HOSTS, projects={"shop": [{"name": "shop-web", "volumes": ["files:/a"]}]})
-    assert "STOP      volumes: the last deploy mounted files" in report.text(planned(tmp_path, new, inventory=before))
-    assert planned(tmp_path, {"compose.yaml": text % ""}, inventory=before).is_possible
-
-
-def test_a_released_project_with_two_main_files_must_choose(tmp_path: Path) -> None:
-    before = released(planned(tmp_path, {"docker-compose.yaml": WEB}))
-    plan = planned(tmp_path, {"docker-compose.yml": WEB}, inventory=before)
-    assert "STOP      The last deploy read docker-compose.yaml" in report.text(plan)
+    assert "Run without the volume files" in "".join(planned(tmp_path, new, inventory=before).questions)
+    assert not planned(tmp_path, {"compose.yaml": text % ""}, inventory=before).questions

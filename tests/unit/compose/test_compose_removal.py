@@ -18,7 +18,7 @@ WEB = {
     "volumes": ["shop-db:/data"],
 }
 NAMES = {"bucket": ["shop-web"], "postgres": ["shop-db"], "service": ["shop-web"], "volume": ["shop-db"]}
-OWNER = record.Owner("example.org/shop", NAMES, [], "standard", "shop.example.org")
+OWNER = record.Owner("example.org/shop", NAMES, [], "shop.example.org")
 USED_BY = {"postgres": {"shop-db": ["shop-web"]}, "bucket": {"shop-web": ["shop-web", "blog-web"]}, "volume": {}}
 
 

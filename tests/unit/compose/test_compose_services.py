@@ -6,10 +6,9 @@ from dataclasses import replace
 import pytest
 
 from freehold import paths
-from freehold.compose import record, report
 from freehold.compose.inventory import GRANTS
 from freehold.controller import specs
-from tests.unit.compose.projects import DOMAIN, HOSTS, Shop, entries, said
+from tests.unit.compose.projects import HOSTS, Shop, entries, said
 from tests.unit.compose.test_compose_grants import printed_grants
 
 WAITS = "depends_on: {job: {condition: service_completed_successfully}}"
@@ -29,7 +28,7 @@ def test_the_defaults_are_those_of_compose(shop: Shop) -> None:
         "singleton": True,
         "start_seconds": 300,
     }
-    assert (said(plan, "note"), plan.questions, plan.owner.defaults) == ("", [], "standard")
+    assert (said(plan, "note"), plan.questions) == ("", [])
 
 
 @pytest.mark.parametrize(
@@ -202,32 +201,6 @@ def test_long_names_are_shortened_and_stay_apart(shop: Shop) -> None:
     shop.write({".env": f"COMPOSE_PROJECT_NAME={'p' * 35}"})
     entry = shop.entries("webserver: {image: app, volumes: [/data]}")["webserver"]
     assert entry["name"][:36] == entry["volumes"][0][:36] == f"{'p' * 35}-"
-
-
-def test_a_released_project_keeps_its_entries_until_its_file_switches(shop: Shop) -> None:
-    services = "web: {image: app, environment: ['A=postgres://db/a']}, db: {image: 'postgres:17-timescale'}"
-    shop.inventory = replace(HOSTS, owners={"shop": record.Owner()})
-    shop.deploy(old := shop.plan(services))
-    assert entries(shop.plan(services))["web"] == {
-        "name": "shop-web",
-        "deploy_on_change": True,
-        "egress": ["names", "internet"],
-        "replicas": 1,
-        "routes": [],
-        "needs": {"postgres": {"name": "shop-db", "owner": True}},
-        "aliases": {"postgres": ["db"]},
-        "settings": {"A": "{needs.postgres.url}"},
-    }
-    assert "--domain needs the standard defaults" in said(shop.plan(services, domain=DOMAIN), "STOP")
-    shop.deploy(new := shop.plan(services, "x-freehold: {defaults: standard}"))
-    # It keeps the database with its data, although a new project would run this image.
-    assert entries(new)["web"]["needs"] == {"postgres": {"name": "shop-db", "trusted": True}}
-    assert not new.questions, report.text(new)
-    assert entries(shop.plan(services)) == entries(new)
-    for plan in (old, new):
-        with record.changed(file := shop.folder / "record.yml", "shop", [], {}, plan.owner):
-            assert record.owners(file) == {"shop": plan.owner}
-            assert ("defaults" in file.read_text("utf-8")) == (plan is new)
 
 
 @pytest.mark.parametrize("piece", ["1", "a://", "host=a ", "a.", " "])

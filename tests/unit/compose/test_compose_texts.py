@@ -71,7 +71,7 @@ services:
     hostname: shop
     volumes_from: [db]
     restart: always
-    x-freehold: {singleton: "true", calls: {self: web}}
+    x-freehold: {singleton: "true", replace: "false", calls: {self: web}}
     labels: {traefik.http.routers.a.rule: "Host(`a.example.com`) && PathPrefix(`/a`)"}
 """)
 

@@ -1,4 +1,4 @@
-"""Decide what becomes of each service with the standard defaults, so that it runs as under `docker compose up`."""
+"""Give each service the entry with which it runs as under `docker compose up`."""
 
 import math
 from typing import Any
@@ -56,14 +56,14 @@ def _complete(service: Service, project: Project) -> None:
         "aliases": {store.kind: store.service.hosts for store in used if store.kind != "rabbitmq"},
         "calls": calls.of(service, project),
         "after": jobs.after(service, project),
-        "settings": settings.split(service, has_files=True),
+        "settings": settings.split(service),
     }
     service.entry |= {key: value for key, value in optional.items() if value}
     service.entry["egress"] = egress.of(service, project.services)
     if not service.is_job:
         service.entry |= _replicas(service, project) | {"start_seconds": _start_seconds(service)}
     routes = service.entry["routes"]  # web.py has completed those of `x-freehold`
-    extension.apply(service, ("calls", "replace"))
+    extension.apply(service)
     service.entry["routes"] = routes
 
 
