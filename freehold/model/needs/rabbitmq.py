@@ -14,6 +14,8 @@ _QUEUES = forms.list_of(
     forms.text(QUEUE, ""),
     f"a list of names of letters, digits and _.- that neither start with amq. nor end with {DEAD}",
 )
+# Queues that a program declares have no dead letters, so RabbitMQ would drop a message that is returned 20 times.
+_KEEP_RETURNED = {"name": "freehold:others", "pattern": ".*", "priority": -1, "definition": {"delivery-limit": -1}}
 
 
 class Rabbitmq(OwnNeed, frozen=True):
@@ -57,7 +59,8 @@ class Rabbitmq(OwnNeed, frozen=True):
             "policies": [
                 {"vhost": vhost, "name": name, "pattern": f"^{re.escape(name)}$", "definition": definition}
                 for vhost, name, definition in queues
-            ],
+            ]
+            + [{"vhost": one.name, **_KEEP_RETURNED} for one in used],
         }
 
     @classmethod

@@ -36,8 +36,8 @@ __prometheus_jobs:
     groups: [rabbitmq]
     port: "{{ topology_ports.rabbitmq_prometheus }}"
     path: /metrics/detailed
-    params: {family: [queue_coarse_metrics, queue_consumer_count, ra_metrics]}
-    drop: "{{ __prometheus_go }}|rabbitmq_detailed_raft_(log_(commit|snapshot|last_written)|entry)_.+"
+    params: {family: [queue_coarse_metrics, queue_consumer_count, queue_metrics, ra_metrics]}
+    keep: ".+_(consumers|messages(_bytes|_ready|_unacked)?|reductions_total|last_applied_index|term_total)"
   - name: postgres
     groups: [postgres]
     port: "{{ topology_ports.postgres_exporter }}"

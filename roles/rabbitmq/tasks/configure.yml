@@ -19,3 +19,7 @@
     files: "{{ __rabbitmq_files + __rabbitmq_spread_files }}"
   register: __rabbitmq_written
   notify: Schedule a rolling restart of RabbitMQ
+
+- name: Report the quotas of queues to Prometheus
+  freehold.platform.config_files:
+    files: [{src: quotas.prom.j2, dest: /var/lib/prometheus/node-exporter/rabbitmq.prom}]

@@ -48,3 +48,28 @@ tests:
               dashboard: /d/freehold-hosts
               runbook: docs/runbooks/BucketFull.md
               summary: The bucket pictures uses 95% of its quota.
+  - name: "RabbitmqQueueFills: by bytes or by messages, and only with a quota"
+    interval: 1m
+    input_series:
+      - {series: 'freehold_queue_quota_bytes{vhost="shop",instance="node1"}', values: '102400x9'}
+      - {series: 'freehold_queue_quota_bytes{vhost="shop",instance="node2"}', values: '102400x9'}
+      - {series: 'rabbitmq_detailed_queue_messages{vhost="shop",queue="large"}', values: '1x9'}
+      - {series: 'rabbitmq_detailed_queue_messages_bytes{vhost="shop",queue="large"}', values: '51200x4 61440x4'}
+      - {series: 'rabbitmq_detailed_queue_messages{vhost="shop",queue="many"}', values: '50x4 70x4'}
+      - {series: 'rabbitmq_detailed_queue_messages_bytes{vhost="shop",queue="many"}', values: '100x9'}
+      - {series: 'rabbitmq_detailed_queue_messages{vhost="other",queue="many"}', values: '9000x9'}
+    alert_rule_test:
+      - {eval_time: 3m, alertname: RabbitmqQueueFills, exp_alerts: []}
+      - eval_time: 7m
+        alertname: RabbitmqQueueFills
+        exp_alerts:
+          - exp_labels: {severity: critical, vhost: shop, queue: large}
+            exp_annotations:
+              dashboard: /d/freehold-rabbitmq
+              runbook: docs/runbooks/RabbitmqQueueFills.md
+              summary: The queue large in shop uses 60% of its quota. When it is full, it refuses messages.
+          - exp_labels: {severity: critical, vhost: shop, queue: many}
+            exp_annotations:
+              dashboard: /d/freehold-rabbitmq
+              runbook: docs/runbooks/RabbitmqQueueFills.md
+              summary: The queue many in shop uses 70% of its quota. When it is full, it refuses messages.

@@ -94,6 +94,19 @@ groups:
           summary: "Messages in the queue {{ $labels.queue }}: {{ $value }}. The workers could not process them."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-rabbitmq"
           runbook: docs/runbooks/RabbitmqDeadLetters.md
+      # The quota allows one message for each KiB.
+      - alert: RabbitmqQueueFills
+        expr: >-
+          (max by (vhost, queue) (rabbitmq_detailed_queue_messages_bytes) > 1024 * queue:messages:max
+          or 1024 * queue:messages:max)
+          / on (vhost) group_left max by (vhost) (freehold_queue_quota_bytes) > 0.5
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            The queue {{ $labels.queue }} in {{ $labels.vhost }} uses {{ $value | humanizePercentage }} of its quota.
+            When it is full, it refuses messages.
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-rabbitmq"
+          runbook: docs/runbooks/RabbitmqQueueFills.md
       - alert: RabbitmqAlarm
         expr: >-
           max by (instance) (
