@@ -168,25 +168,29 @@ __valkey_start_command: /usr/local/lib/freehold/valkey-start-own
 __valkey_own_watch: {auth-user: replica, down-after-milliseconds: 4000, failover-timeout: 10000, parallel-syncs: 9}
 # Sentinels talk to each other in a channel of the server. A service that could publish there could redirect them.
 __valkey_own_rights: >-
-  ~* &* +@all -@admin -migrate -publish +client|list (+publish &[^_]* &_[^_]* &__[^s]*)
-# Commands of the user `replica`, for the other servers and for Sentinel.
+  ~* &* +@all -@admin -migrate -publish +client|list +config|get (+publish &[^_]* &_[^_]* &__[^s]*)
+# Services can read the password of the user `copy` with CONFIG GET, so it can do no more than read their data.
+__valkey_copy_commands: +psync +replconf +ping
+# Commands of the user `replica`, for Sentinel.
 __valkey_replica_commands: >-
   +psync +replconf +ping +info +role +subscribe +publish +multi +exec +slaveof +replicaof +config|rewrite
   +client|setname +client|kill +script|kill
+# What the platform's budget leaves, and at least a quarter of the host.
+__valkey_spare_mb: "{{ [memory_mb | int - lookup('freehold.platform.platform_memory'), memory_mb | int // 4] | max }}"
 __valkey_own_runtime: >-
   {%- set found = [] -%}
   {%- for own in __valkey_own -%}
   {%- set _ = found.append(own | combine({'unit': 'valkey-own@' ~ own.name ~ '.server', 'address': __valkey_address,
       'settings': __valkey_settings_tls | combine({
         'aclfile': __valkey_own_settings ~ '/' ~ own.name ~ '.server.acl',
-        'primaryuser': 'replica',
-        'primaryauth': valkey_node_password | freehold.platform.needs_password('replica', own.name),
+        'primaryuser': 'copy',
+        'primaryauth': valkey_node_password | freehold.platform.needs_password('copy', own.name),
         'replica-announce-ip': __valkey_address,
         'min-replicas-to-write': (topology_valkey_hosts | length // 2) | string,
         'min-replicas-max-lag': '5',
         'repl-diskless-sync-delay': '0',
         'tcp-keepalive': '60',
-        'maxmemory': (own.memory_mb * 1048576) | string,
+        'maxmemory': ((__valkey_spare_mb | int if own.may_grow | default(false) else own.memory_mb) * 1048576) | string,
         'maxmemory-policy': 'allkeys-lfu' if own.evict else 'noeviction',
         'maxmemory-clients': '50%',
         'appendonly': 'yes',
