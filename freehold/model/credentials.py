@@ -78,6 +78,9 @@ def credentials(
     # A program that needs no login keeps the address that it has under Compose.
     trusted = [name for need in service.needs.values() if need.is_trusted for name in need.files]
     replaced = {name for name in trusted if any(name in names for names in (stored, *taken.values()))}
+    unwanted = {name for need in service.needs.values() if need.has_own_login for name in need.files}
+    if all(need.has_own_login for need in service.needs.values()):
+        unwanted |= TRUST.keys()
     given: dict[str, Any] = {
         "names": [
             f"{name}.{platform.domain}" for name, kind in KINDS.items() if kind.has_host_name and name in service.needs
@@ -96,7 +99,8 @@ def credentials(
         variables = {name: value for name, value in TRUST.items() if name not in settings}
         for of_need in _variables(service, platform, one_off=container == "one_off").values():
             variables |= of_need
-        variables |= _filled(settings, service.gateway, variables)
+        filled = _filled(settings, service.gateway, variables)
+        variables = {name: value for name, value in variables.items() if name not in unwanted} | filled
         variables = {name: value for name, value in variables.items() if name not in replaced}
         files = [name for kind in KINDS.values() for name in kind.files if name in variables]
         given[container] = {"variables": variables, "files": files}

@@ -15,6 +15,22 @@ AUTHORITY, BUNDLE = "/run/secrets/ca.crt", "/run/ca-bundle.crt"
 USE, OWN, IN_COMMANDS = "read, write", "read, write, change tables", " (in pre_deploy and run)"
 
 Entry = Annotated[str, forms.text(r"[\w.-]{1,100}", "the name of an entry of `external`")]
+_SECRET = forms.text(r"[^\0]{1,1000}", "a text of at most 1000 characters").but(is_shown=False)
+
+
+class Accepted(Section, frozen=True):
+    """The login that the containers of a need with `trusted` must send. Any value passes for a key that is missing."""
+
+    example = "{password: changeme}"
+
+    password: Annotated[str, _SECRET] = ""
+
+
+class DatabaseAccepted(Accepted, frozen=True):
+    """The same for PostgreSQL."""
+
+    user: Annotated[str, _SECRET] = ""
+    database: Annotated[str, _SECRET] = ""
 
 
 class Platform(msgspec.Struct, frozen=True):
@@ -81,6 +97,11 @@ class Need(Section, frozen=True):
         """Whether the host proxy logs in for the service's containers, at `usual_port` of their gateway."""
         return bool(getattr(self, "trusted", False) and self.alias_port)
 
+    @property
+    def has_own_login(self) -> bool:
+        """Whether the service brings its own address and login, and so gets no variables."""
+        return "accept" in self.given
+
     def egress(self) -> str:
         """Return the key of `topology_endpoints` that it opens. An external server adds its own firewall rule."""
         return "names"
@@ -115,6 +136,8 @@ class OwnNeed(Need, frozen=True):
             if self.external if key == "from" else getattr(self, key):
                 for other in (one for one in self.given if one not in (key, *allowed)):
                     yield f"{place.at(other)} has no effect with `{key}`: remove one of them"
+        if self.has_own_login and not self.is_trusted:
+            yield f"{place.at('accept')} needs `trusted: true`"
 
     def egress(self) -> str:
         """Return the key of `topology_endpoints` that it opens."""
@@ -146,6 +169,11 @@ class OwnNeed(Need, frozen=True):
     def taken_names(cls, name: str, resources: Mapping[str, Any]) -> list[str]:
         """Return the names that nothing else on its server may have. `resources` is `topology_needs`."""
         return [name]
+
+    @classmethod
+    def clashes(cls, used: Sequence[Shared[Self]]) -> Iterator[str]:
+        """Yield a message for each mistake that shows only with all of its kind."""
+        yield from ()
 
     @classmethod
     def problems(cls, shared: Shared[Self]) -> Iterator[str]:

@@ -42,6 +42,7 @@ def resources(services: Sequence[Consumer], mistakes: Iterable[str], url: str, e
     for name, kind in OWN_KINDS.items():
         used = _by_name(name, ((one, own[name]) for one in services if name in (own := own_needs(one.needs))))
         problems += [text for shared in used.values() for text in kind.problems(shared)]
+        problems += kind.clashes(list(used.values()))
         used |= _by_name(name, ((one, need) for one in services for need in kind.implied(one)))
         used_by[name] = {shared.name: list(shared.services) for shared in used.values()}
         lists |= kind.resources(list(used.values()), url)

@@ -1,6 +1,6 @@
 """Needs with `trusted`: the host proxy logs in for the containers (docs/decisions/0064-trusted-stores.md)."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
 from freehold.model import passwords
@@ -19,13 +19,20 @@ def has_trusted_database(entries: Iterable[Entry]) -> bool:
 
 
 def trusted_stores(needs: Entry, services: Sequence[Entry], network_prefix: str) -> list[dict[str, Any]]:
-    """Return the stores of `topology_needs` that trust one of these services, with the `gateways` and the `port`."""
+    """Return the stores of `topology_needs` that trust one of these services, with the `port`.
+
+    `gateways` has the login that it accepts at each address.
+    """
+
+    def logins(kind: str, names: Collection[str]) -> dict[str, Entry]:
+        users = (one for one in services if one["name"] in names)
+        return {f"{network_prefix}.{one['number']}.1": one["needs"][kind].get("accept", {}) for one in users}
+
     return [
         one | {"kind": kind, "port": usual[0], "gateways": gateways}
         for kind, key in LISTS.items()
         for one in needs[key]
-        if (usual := KINDS[kind].usual_port)
-        and (gateways := [f"{network_prefix}.{s['number']}.1" for s in services if s["name"] in one.get("trusted", ())])
+        if (usual := KINDS[kind].usual_port) and (gateways := logins(kind, one.get("trusted", ())))
     ]
 
 
@@ -35,13 +42,18 @@ def trusted_ports(service: Entry) -> list[int]:
     return [kind.usual_port[0] for kind in kinds if kind.usual_port]
 
 
-def trusted_passwords(stores: Iterable[Entry], secret: object, rotation: passwords.Rotation) -> str:
-    """Return HAProxy's map with the password of each Valkey among the `trusted_stores`."""
+def trusted_passwords(stores: Sequence[Entry], secret: object, rotation: passwords.Rotation) -> str:
+    """Return HAProxy's map with the password of each Valkey among the `trusted_stores`, and the accepted logins."""
     # site.yml configures some host proxies before Valkey, which accepts the old password until the last step.
     if rotation.get("step") == "accept" and (change := rotation.get("secrets", {}).get(passwords.SECRET)):
         secret = change["old"]
     names = (one["name"] for one in stores if one["kind"] == "valkey")
-    return "".join(f"{name} {passwords.needs_password(secret, 'valkey', name)}\n" for name in names)
+    lines = [f"{name} {passwords.needs_password(secret, 'valkey', name)}\n" for name in names]
+    for store in stores:
+        for gateway, login in store["gateways"].items():
+            words = (login.get(key, "").encode().hex() for key in ("password", "user", "database"))
+            lines.append(f"{gateway}:{store['port']} {','.join(words)}\n")
+    return "".join(lines)
 
 
 def trusted_logins(databases: Iterable[Entry], networks: Sequence[str]) -> list[str]:

@@ -65,7 +65,7 @@ def job_options(container: Mapping[str, Any]) -> list[str]:
         *(rule.option for rule in confinement(service, "0")),
         f"--stop-timeout={0 if service['task'] else service['drain_seconds']}",
         f"--volume={container['folder']}:/run/secrets:ro",
-        *(f"--env-file={file}" for file in [*container["environments"], *([needs["file"]] if needs else [])]),
+        *(f"--env-file={file}" for file in container["environments"]),
         *(f"--add-host={name}:{service['gateway']}" for name in (needs["names"] if needs else [])),
         *(f"--add-host={name}:{address}" for name, address in called_hosts(service).items()),
         *container_options(service),

@@ -237,8 +237,8 @@ def service_files(
             got.files.update({key: one.value for key, one in own.items()})
             container = {
                 "service": service,
-                "needs": given and {"file": got.environment, "names": given["names"], "bundle": given["bundle"]},
-                "environments": shared,
+                "needs": given and {"names": given["names"], "bundle": given["bundle"]},
+                "environments": shared + [got.environment] * bool(got.variables),
                 "image": image,
                 "folder": got.folder,
                 "one_off": folder != used,
@@ -257,8 +257,8 @@ def service_files(
 
 
 def without_contents(service: Mapping[str, Any]) -> dict[str, Any]:
-    """Return a service without its `files` and init scripts."""
-    needs = service["needs"]
+    """Return a service without its `files`, its init scripts and the logins of its stores."""
+    needs = {kind: one | {"accept": {}} if "accept" in one else one for kind, one in service["needs"].items()}
     if (postgres := needs.get("postgres")) and postgres.get("init"):
         needs = {**needs, "postgres": {**postgres, "init": []}}
     return {**service, "files": [], "needs": needs}

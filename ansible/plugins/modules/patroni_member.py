@@ -83,6 +83,7 @@ options:
       Databases, each with C(name), C(owner), C(users) and C(extensions). With C(keep_owner), an existing one of another
       owner is refused. C(owner_connections) limits the sessions of the owner. A new database gets its name only when
       its scripts in C(init) have run. If one fails, so does the module with C(is_awaited). Otherwise it warns.
+      C(locale) applies to a new database, and C(settings) to its sessions.
     type: list
     elements: dict
   patient_owners:
@@ -434,6 +435,12 @@ class Member:
         self.successor = candidate
 
 
+def _creation(name: str, database: dict[str, Any]) -> str:
+    """Return the statement that creates a database under a name."""
+    locale = f" TEMPLATE template0 LOCALE_PROVIDER libc LOCALE '{database['locale']}'" if database["locale"] else ""
+    return f'CREATE DATABASE "{name}" OWNER "{database["owner"]}"{locale}'
+
+
 class Databases:
     """Users and databases on the primary, over the socket as postgres."""
 
@@ -499,7 +506,7 @@ class Databases:
                 if name not in owners and database["init"]:
                     continue
                 if name not in owners:
-                    self._change(cursor, f"created the database {name}", f'CREATE DATABASE "{name}" OWNER "{owner}"')
+                    self._change(cursor, f"created the database {name}", _creation(name, database))
                 elif owners[name] != owner:
                     self._change(cursor, f"changed the owner of {name}", f'ALTER DATABASE "{name}" OWNER TO "{owner}"')
                 self._access(cursor, name, [*database["users"], monitor])
@@ -514,6 +521,21 @@ class Databases:
         with self._session(name) as cursor:
             self._grants(cursor, database)
             self._extensions(cursor, name, database["extensions"])
+        if database["settings"]:
+            with self._session("postgres") as cursor:
+                self._settings(cursor, name, database["settings"])
+
+    def _settings(self, cursor: Any, database: str, wanted: dict[str, str]) -> None:  # noqa: ANN401
+        cursor.execute(
+            "SELECT unnest(setconfig) FROM pg_db_role_setting JOIN pg_database ON oid = setdatabase "
+            "WHERE datname = %s AND setrole = 0",
+            (database,),
+        )
+        present = {setting.lower() for (setting,) in cursor.fetchall()}
+        for name, value in wanted.items():
+            if f"{name}={value}".lower() not in present:
+                change = cursor.mogrify(f'ALTER DATABASE "{database}" SET {name} = %s', (value,))
+                self._change(cursor, f"set {name} of {database}", change.decode())
 
     def _create_with_scripts(self, database: dict[str, Any], owners: dict[str, str]) -> None:
         """Create a database under another name and fill it, so that a service never finds half of it."""
@@ -525,7 +547,7 @@ class Databases:
         if owners.get(unfinished) == owner:
             self._drop(unfinished)
         with self._session("postgres") as cursor:
-            cursor.execute(f'CREATE DATABASE "{unfinished}" OWNER "{owner}"')
+            cursor.execute(_creation(unfinished, database))
             self._access(cursor, unfinished, [*database["users"], self._module.params["monitor"]])
             programs = f"/usr/lib/postgresql/{cursor.connection.server_version // 10000}/bin"
             new = NewDatabase(unfinished, owner, password, database["extensions"], cursor.connection.info.port)
@@ -568,7 +590,13 @@ class Databases:
             if database["keep_owner"] and owners.get(name, owner) != owner:
                 raise ApiError(
                     f"the database {name} exists, and its owner is {owners[name]} instead of {owner}. Set another "
-                    "`needs.postgres.name`, and import a dump into that database (docs/reference/needs.md)"
+                    "`needs.postgres.database`, or `x-freehold.database` of the store (docs/reference/needs.md)"
+                )
+            others = [one for one in owners if owners[one] == owner and not one.endswith((UNFINISHED, "_restoring"))]
+            if database["keep_owner"] and name not in owners and others:
+                raise ApiError(
+                    f"the data of {owner} is in the database {others[0]}, not in {name}. Set "
+                    f"`needs.postgres.database`, or `x-freehold.database` of the store, to {others[0]}"
                 )
 
     def _user(self, cursor: Any, name: str, password: str, known: dict[str, str | None]) -> None:  # noqa: ANN401
@@ -763,6 +791,8 @@ def main() -> None:
                     "extensions": {"type": "list", "elements": "str", "default": []},
                     "keep_owner": {"type": "bool", "default": False},
                     "owner_connections": {"type": "int"},
+                    "locale": {"type": "str", "default": ""},
+                    "settings": {"type": "dict", "default": {}},
                     "init": {"type": "list", "elements": "dict", "default": [], "no_log": True},
                     "is_awaited": {"type": "bool", "default": True},
                 },

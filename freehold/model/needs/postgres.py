@@ -9,7 +9,19 @@ import msgspec
 from freehold.model import forms, init_scripts
 from freehold.model.external import Host, Line, Port, Server, login
 from freehold.model.init_scripts import InitScript
-from freehold.model.need import AUTHORITY, BUNDLE, IN_COMMANDS, OWN, USE, Consumer, Entry, OwnNeed, Platform, Shared
+from freehold.model.need import (
+    AUTHORITY,
+    BUNDLE,
+    IN_COMMANDS,
+    OWN,
+    USE,
+    Consumer,
+    DatabaseAccepted,
+    Entry,
+    OwnNeed,
+    Platform,
+    Shared,
+)
 from freehold.model.passwords import needs_login
 from freehold.model.section import Place, plain
 
@@ -24,6 +36,14 @@ PACKAGES = {"vector": "pgvector"} | dict.fromkeys(
     ("postgis", "postgis_raster", "postgis_sfcgal", "postgis_tiger_geocoder", "postgis_topology"), "postgis-3"
 )
 _EXTENSIONS = forms.list_of(forms.text("[a-z][a-z0-9_-]{0,62}", ""), "a list of names such as [pg_trgm, vector]")
+# The other ends are those of databases that the platform creates for a while.
+DATABASE = r"(?!.*(_init|_restoring|_until_[0-9_]+)$)(?!pgbouncer$)[A-Za-z][A-Za-z0-9_-]{0,39}"
+_DATABASE = forms.text(DATABASE, "at most 40 letters, digits, _ and -, starting with a letter")
+_ZONE = forms.text(r"[A-Za-z][A-Za-z0-9/_+-]{0,63}", "a time zone such as Europe/Berlin")
+ISOLATIONS = ("read uncommitted", "read committed", "repeatable read", "serializable")
+LOCALES = ("C", "C.UTF-8", "en_US.UTF-8")
+# The options that are settings of the database.
+SETTINGS = {"time_zone": "TimeZone", "isolation": "default_transaction_isolation"}
 
 
 class Database(Server, frozen=True):
@@ -73,6 +93,7 @@ class Postgres(OwnNeed, frozen=True):
     has_host_name = True
     usual_port = (5432, "postgres_read_write")
     only_with = {"from": ("owner",)}
+    agreed = ("database", "locale", *SETTINGS)
     applied_by = ("postgres",)
     removed_by = ("patroni", "postgres")
 
@@ -82,6 +103,17 @@ class Postgres(OwnNeed, frozen=True):
     trusted: bool = False
     """The containers [need no TLS and no password](#without-a-login) at port 5432 of their `aliases`. They work as the
     owner."""
+    accept: DatabaseAccepted | None = None
+    """With `trusted`: the `user`, `password` and `database` that [the containers must send](#without-a-login)."""
+    database: Annotated[str, _DATABASE] = ""
+    """The name of a new database in PostgreSQL, by default `name`."""
+    locale: Annotated[str, forms.choice(*LOCALES)] = ""
+    """How a new database sorts text. The default is by code point, with "Zoe" before "adam". `en_US.UTF-8` sorts like
+    a dictionary."""
+    time_zone: Annotated[str, _ZONE] = ""
+    """The time zone of its sessions, by default UTC."""
+    isolation: Annotated[str, forms.one_of(*ISOLATIONS)] = ""
+    """The isolation of its transactions, by default `read committed`."""
     connections: Annotated[int, forms.number(1, 9999, "a number from 1 to 9999")] = CONNECTIONS
     """Connections to PostgreSQL for all replicas together. Further clients wait for up to 30 s. With `trusted`, the
     default is 60, and further clients are refused."""
@@ -122,7 +154,16 @@ class Postgres(OwnNeed, frozen=True):
 
     @classmethod
     def taken_names(cls, name: str, resources: Mapping[str, Any]) -> list[str]:
-        return [name, name + OWNER]
+        databases = (one["name"] for one in resources["databases"] if one["need"] == name)
+        return list(dict.fromkeys([name, name + OWNER, *databases]))
+
+    @classmethod
+    def clashes(cls, used: Sequence[Shared[Self]]) -> Iterator[str]:
+        owners = {one.name: one.name for one in used}
+        for one in used:
+            for name in one.values("database"):
+                if (other := owners.setdefault(name, one.name)) != one.name:
+                    yield f"the needs {one.name} and {other} both have the database {name}: rename the new one"
 
     @classmethod
     def problems(cls, shared: Shared[Self]) -> Iterator[str]:
@@ -136,7 +177,7 @@ class Postgres(OwnNeed, frozen=True):
         return {
             "databases": databases,
             "database_packages": sorted({PACKAGES[e] for one in databases for e in one["extensions"] if e in PACKAGES}),
-            "database_users": [{"name": name} for one in databases for name in (one["owner"], one["name"])],
+            "database_users": [{"name": name} for one in databases for name in (one["owner"], one["need"])],
         }
 
     @classmethod
@@ -146,9 +187,12 @@ class Postgres(OwnNeed, frozen=True):
         options = {
             "trusted": shared.trusting,
             "init": list(map(plain, max(shared.values("init"), key=len, default=()))),
+            "locale": max(shared.values("locale"), default=""),
+            "settings": {name: value for key, name in SETTINGS.items() for value in shared.values(key)},
         }
         return {
-            "name": shared.name,
+            "name": max(shared.values("database"), default=shared.name),
+            "need": shared.name,
             "owner": shared.name + OWNER,
             "users": [shared.name],
             "extensions": ["vector" if name == "pgvector" else name for name in shared.items("extensions")],
@@ -162,10 +206,11 @@ def member_databases(needs: Mapping[str, Any], deploying: Collection[str]) -> li
     found = []
     for one in needs["databases"]:
         database = {key: one[key] for key in ("name", "owner", "users", "extensions")} | {"keep_owner": True}
+        database |= {key: one[key] for key in ("locale", "settings") if key in one}
         if "trusted" in one:  # no pooler limits these connections
             database["owner_connections"] = one["owner_connections"]
         if "init" in one:
-            is_awaited = not deploying or any(name in deploying for name in needs["used_by"]["postgres"][one["name"]])
+            is_awaited = not deploying or any(name in deploying for name in needs["used_by"]["postgres"][one["need"]])
             database |= {"init": one["init"], "is_awaited": is_awaited}
         found.append(database)
     return found

@@ -4,12 +4,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Annotated, Any, Self
 
 from freehold.model import forms
-from freehold.model.need import USE, Consumer, OwnNeed, Platform, Shared
+from freehold.model.need import USE, Accepted, Consumer, OwnNeed, Platform, Shared
 from freehold.model.passwords import needs_password
 
 MEMORY_MB = 64
-# Five of this size fit on hosts with 4 GB.
-TRUSTED_MEMORY_MB = 128
 
 
 class Valkey(OwnNeed, frozen=True):
@@ -29,11 +27,13 @@ class Valkey(OwnNeed, frozen=True):
 
     memory_mb: Annotated[int, forms.number(16, 9_999_999, "a number, 16 or more")] = MEMORY_MB
     """Memory in MiB for the data, on each data host. The alert `ValkeyMemoryFull` fires at 80 %. With `trusted`, the
-    default is 128."""
+    default is [what the hosts can spare](memory.md#services-without-a-limit)."""
     evict: bool = False
     """When it is full, delete the least used keys instead of refusing writes. Use it for a cache, never for jobs."""
     trusted: bool = False
     """The containers [need no password](#without-a-login) at port 6379 of their `aliases`."""
+    accept: Accepted | None = None
+    """With `trusted`: the `password` that [the containers must send](#without-a-login)."""
     cluster: bool = False
     """The service gets a user in the shared clusters instead."""
 
@@ -92,10 +92,10 @@ class Valkey(OwnNeed, frozen=True):
                     "services": list(one.services),
                     # It determines the ports.
                     "number": one.services.get(one.name, next(iter(one.services.values()))).number,
-                    "memory_mb": max(one.values("memory_mb"), default=TRUSTED_MEMORY_MB if one.trusting else MEMORY_MB),
+                    "memory_mb": max(one.values("memory_mb"), default=MEMORY_MB),
                     "evict": any(one.values("evict")),
                 }
-                | ({"trusted": one.trusting} if one.trusting else {})
+                | ({"trusted": one.trusting, "may_grow": not one.values("memory_mb")} if one.trusting else {})
                 for one in used
                 if not any(one.values("cluster"))
             ],

@@ -61,7 +61,7 @@ class Target:
             raise ssh.no_answer("No host answers as the PostgreSQL primary.")
         for host in (host for host, words in said.items() if not words):
             notes.print(f"PostgreSQL on {host} does not answer. It gets the change when it returns.")
-        entry = next(one for one in needs["databases"] if one["name"] == name)
+        entry = next(one for one in needs["databases"] if one["need"] == name)
         return cls(
             inventory,
             service,

@@ -408,10 +408,11 @@ def _arrived(answer: Any) -> Any:  # noqa: ANN401
 
 
 def database(name: str) -> dict[str, int] | None:
-    """Return the size and the connections of a database, if this host is its primary."""
+    """Return the size and the connections of the database of a need, if this host is its primary."""
     query = (
-        "SELECT pg_database_size(datid) >> 20, numbackends FROM pg_stat_database "  # noqa: S608
-        f"WHERE datname = '{name}' AND NOT pg_is_in_recovery()"
+        "SELECT pg_database_size(datid) >> 20, numbackends "  # noqa: S608
+        "FROM pg_stat_database JOIN pg_database ON oid = datid "
+        f"WHERE pg_get_userbyid(datdba) = '{name}_owner' AND NOT pg_is_in_recovery() ORDER BY pg_database.datname"
     )
     found = run("runuser", "-u", "postgres", "--", "psql", "-XAtF", " ", "-c", query).split()
     return {"mb": int(found[0]), "connections": int(found[1])} if found else None

@@ -56,8 +56,8 @@ COMMITTED = b"\nCOMMIT\n"
 def _databases(hosts: Variables) -> dict[str, list[str]]:
     """Return the name and the owner of the database of each service."""
     needs = first_with(hosts, "resolved_needs", "postgres")["resolved_needs"]
-    owners = {one["name"]: one["owner"] for one in needs["databases"]}
-    return {one: [name, owners[name]] for name, users in needs["used_by"]["postgres"].items() for one in users}
+    users = needs["used_by"]["postgres"]
+    return {service: [one["name"], one["owner"]] for one in needs["databases"] for service in users[one["need"]]}
 
 
 def _evaluated_passwords(hosts: Variables) -> dict[str, str]:

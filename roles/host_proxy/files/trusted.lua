@@ -1,6 +1,15 @@
 -- Logs in to a store for a client of a need with `trusted` (docs/decisions/0064-trusted-stores.md). Each action changes
 -- the first message of a connection.
 
+-- Returns the password, the user and the database that a client must send. Each is false if any will do.
+local function accepted(txn)
+  local function decoded(hex)
+    return hex ~= "" and (hex:gsub("..", function(byte) return string.char(tonumber(byte, 16)) end))
+  end
+  local password, user, database = txn:get_var("sess.accepted"):match("^(%x*),(%x*),(%x*)$")
+  return decoded(password), decoded(user), decoded(database)
+end
+
 -- PostgreSQL: https://www.postgresql.org/docs/current/protocol-message-formats.html
 local VERSION_3, CANCEL, TLS, GSS = 3, 80877102, 80877103, 80877104
 local MAX_STARTUP_BYTES = 10000
@@ -15,9 +24,28 @@ local function next_message(request)
   if #message == length then return code, message:sub(9) end
 end
 
--- `tcp-request content lua.postgres_login USER DATABASE` replaces the client's choice of both. Reject the connection
--- unless txn.logged_in is set: PostgreSQL believes this proxy.
-core.register_action("postgres_login", { "tcp-req" }, function(txn, user, database)
+-- Sends an error of PostgreSQL, and closes the connection.
+local function refuse(txn, code, text)
+  local fields = "SFATAL\0VFATAL\0C" .. code .. "\0M" .. text .. "\0\0"
+  txn.res:send(string.pack(">c1I4", "E", 4 + #fields) .. fields)
+  txn:done()
+end
+
+-- Returns the client's password. It is sent as it is, but does not leave this host.
+local function ask_for_password(txn)
+  txn.res:send(string.pack(">c1I4I4", "R", 8, 3))
+  local head = txn.req:data(0, 5)
+  if not head or #head < 5 then return end
+  local kind, length = string.unpack(">c1I4", head)
+  if kind ~= "p" or length > MAX_STARTUP_BYTES then return end
+  local message = txn.req:data(0, 1 + length)
+  txn.req:remove(0, #message)
+  return message:match("^([^\0]*)\0$", 6)
+end
+
+-- `tcp-request content lua.postgres_login USER DATABASE` checks the client's login, and replaces it. Reject the
+-- connection unless txn.logged_in is set: PostgreSQL believes this proxy.
+core.register_action("postgres_login", { "tcp-req" }, function(txn, owner, own_database)
   local code, body = next_message(txn.req)
   for _ = 1, 2 do
     if code ~= TLS and code ~= GSS then break end
@@ -25,20 +53,32 @@ core.register_action("postgres_login", { "tcp-req" }, function(txn, user, databa
     txn.res:send("N")
     code, body = next_message(txn.req)
   end
-  if code and code >> 16 == VERSION_3 then
-    local fields = { "user", user, "database", database }
-    for name, value in body:gmatch("([^\0]+)\0([^\0]*)\0") do
-      if name == "database" and (value == "postgres" or value == "template1") then
-        txn:set_var("txn.may_create", true)
-      elseif name ~= "user" and name ~= "database" then
-        fields[#fields + 1] = name .. "\0" .. value
-      end
-    end
-    local kept = table.concat(fields, "\0") .. "\0\0"
-    if txn.req:set(string.pack(">I4I4", 8 + #kept, code) .. kept, 0, 8 + #body) < 0 then return end
-  elseif code ~= CANCEL then
-    return
+  if code == CANCEL then return txn:set_var("txn.logged_in", true) end
+  if not code or code >> 16 ~= VERSION_3 then return end
+  txn.req:remove(0, 8 + #body)
+
+  local fields, given = { "user", owner, "database", own_database }, { user = "", database = "" }
+  for name, value in body:gmatch("([^\0]+)\0([^\0]*)\0") do
+    if given[name] then given[name] = value else fields[#fields + 1] = name .. "\0" .. value end
   end
+  local password, user, database = accepted(txn)
+  if (password and ask_for_password(txn) ~= password) or (user and given.user ~= user) then
+    return refuse(txn, "28P01", 'password authentication failed for user "' .. given.user .. '"')
+  end
+  local wanted = given.database ~= "" and given.database or given.user
+  local is_for_upkeep = wanted == "postgres" or wanted == "template1"
+  if database and wanted ~= database then
+    if not is_for_upkeep then
+      local hint = "The store has one database, " .. database .. ". POSTGRES_DB sets its name."
+      return refuse(txn, "3D000", 'database "' .. wanted .. '" does not exist\0H' .. hint)
+    end
+    -- This is the same database, but the client believes that it is another one.
+    fields[#fields + 1] = "default_transaction_read_only\0on"
+  end
+  if is_for_upkeep then txn:set_var("txn.may_create", true) end
+
+  local kept = table.concat(fields, "\0") .. "\0\0"
+  if txn.req:insert(string.pack(">I4I4", 8 + #kept, code) .. kept, 0) < 0 then return end
   txn:set_var("txn.logged_in", true)
 end, 2)
 
@@ -46,19 +86,23 @@ end, 2)
 -- PostgreSQL's refusal would stop them. `filter lua.postgres_existing` changes a query that starts with such a command.
 local MAX_QUERY_BYTES = 8192
 local EXISTS = "DO $$BEGIN RAISE duplicate_database USING MESSAGE = 'database already exists'; END$$"
+local NOTHING = "DO $$BEGIN END$$"
 
--- Returns the query that PostgreSQL gets. `extensions` has names between commas.
-local function with_existing(query, extensions)
+-- Returns the query that PostgreSQL gets. `known` has the `extensions` between commas, and the accepted `database`.
+local function with_existing(query, known)
   local at = query:match("^%s*()")
   while query:sub(at, at + 1) == "--" do at = query:match("^[^\n]*%s*()", at) end
   local kind, after, name = query:lower():match('^create%s+(%a+)%s+()"?([%w_-]+)', at)
-  if kind == "database" then return EXISTS end
-  if kind ~= "extension" or not extensions:find("," .. name .. ",", 1, true) then return query end
+  if kind == "database" and (not known.database or name == known.database:lower()) then
+    -- A client that has looked for it has not found it, because it has another name in PostgreSQL.
+    return known.has_looked and NOTHING or EXISTS
+  end
+  if kind ~= "extension" or not (known.extensions or ""):find("," .. name .. ",", 1, true) then return query end
   return query:sub(1, after - 1) .. "IF NOT EXISTS " .. query:sub(after)
 end
 
 -- Returns the bytes that PostgreSQL gets, or nothing unless they are complete messages.
-local function with_messages(data, extensions)
+local function with_messages(data, known)
   local messages, at = {}, 1
   while at + 4 <= #data do
     local kind, length = string.unpack(">c1I4", data, at)
@@ -66,7 +110,7 @@ local function with_messages(data, extensions)
     local body = data:sub(at + 5, at + length)
     -- A Query has only its text. A Parse has a name first.
     local before, query, rest = body:match(kind == "P" and "^([^\0]*\0)([^\0]*)(\0.*)" or "^(\0?)([^\0]*)(\0)$")
-    if query and (kind == "Q" or kind == "P") then body = before .. with_existing(query, extensions) .. rest end
+    if query and (kind == "Q" or kind == "P") then body = before .. with_existing(query, known) .. rest end
     messages[#messages + 1], at = string.pack(">c1I4", kind, #body + 4) .. body, at + length + 1
   end
   return at == #data + 1 and table.concat(messages)
@@ -83,6 +127,7 @@ end
 function Existing:start_analyze(txn, channel)
   self.extensions = txn:get_var("txn.extensions")
   if not channel:is_resp() and (self.extensions or txn:get_var("txn.may_create")) then
+    self.database = select(3, accepted(txn))
     filter.register_data_filter(self, channel)
   end
 end
@@ -91,8 +136,9 @@ function Existing:tcp_payload(_, channel)
   local length = channel:input()
   if length == 0 or length > MAX_QUERY_BYTES then return end
   local data = channel:data(0, length)
+  self.has_looked = self.has_looked or data:find("pg_database", 1, true)
   if not (data:find("CREATE", 1, true) or data:find("create", 1, true)) then return end
-  local changed = with_messages(data, self.extensions or "")
+  local changed = with_messages(data, self)
   if changed and changed ~= data then channel:set(changed, 0, length) end
 end
 
@@ -126,6 +172,14 @@ local function first_login(data)
   return words, at - 1
 end
 
+-- Returns where the words of AUTH or HELLO have a password, if they have one.
+local function password_index(words)
+  if words[1]:upper() == "AUTH" then return #words > 1 and #words end
+  for index = 3, #words - 2, 2 do
+    if words[index]:upper() == "AUTH" then return index + 2 end
+  end
+end
+
 local function command(words)
   local parts = { "*" .. #words }
   for _, word in ipairs(words) do parts[#parts + 1] = "$" .. #word .. "\r\n" .. word end
@@ -133,7 +187,7 @@ local function command(words)
 end
 
 -- `tcp-request content lua.valkey_login` puts the password in txn.password into the client's own login, or sends a
--- login before the client's first command.
+-- login before the client's first command. A client with a wrong login stays as it is, so that Valkey refuses it.
 core.register_action("valkey_login", { "tcp-req" }, function(txn)
   local data, words, length = "", nil, nil
   while words == nil and #data < MAX_LOGIN_BYTES do
@@ -143,21 +197,18 @@ core.register_action("valkey_login", { "tcp-req" }, function(txn)
     words, length = first_login(data)
   end
   if data == "" then return end
-  local password = txn:get_var("txn.password")
-  if words and words[1]:upper() == "AUTH" then
-    txn.req:set(command({ "AUTH", password }), 0, length)
+  txn:set_var("txn.logged_in", true)
+  local password, wanted, at = txn:get_var("txn.password"), accepted(txn), words and password_index(words)
+  local has_user = at and at > 2
+  if wanted and not (at and words[at] == wanted and (not has_user or words[at - 1] == "default")) then return end
+  if at then
+    words[at] = password
+    if has_user then words[at - 1] = "default" end
+    txn.req:set(command(words), 0, length)
   else
-    for index = 3, words and #words - 2 or 0, 2 do
-      if words[index]:upper() == "AUTH" then
-        words[index + 1], words[index + 2] = "default", password
-        txn.req:set(command(words), 0, length)
-        break
-      end
-    end
     txn.req:insert(command({ "AUTH", password }), 0)
     txn:set_var("txn.login_added", true)
   end
-  txn:set_var("txn.logged_in", true)
 end)
 
 -- `tcp-response content lua.valkey_answer` removes the answer to that login. The client gets to see an error.

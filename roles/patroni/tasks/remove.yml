@@ -7,17 +7,16 @@
     cmd: runuser -u postgres -- psql --no-psqlrc --set ON_ERROR_STOP=1 --port {{ topology_ports.postgres }}
     chdir: /
     stdin: |
-      SELECT format('DROP DATABASE %I WITH (FORCE)', datname) FROM pg_database
-      WHERE datname ~ '^{{ service }}_(until_[0-9]{8}_[0-9]{6}|restoring)$' AND datdba = 'postgres'::regrole
-        AND NOT pg_is_in_recovery()
-      \gexec
+      WITH own AS (SELECT datname FROM pg_database WHERE pg_get_userbyid(datdba) = '{{ service }}_owner')
       SELECT format('ALTER DATABASE %I IS_TEMPLATE false', datname), format('DROP DATABASE %I WITH (FORCE)', datname)
       FROM pg_database
-      WHERE datname IN ('{{ service }}', '{{ service }}_init', '{{ service }}_restoring')
-        AND pg_get_userbyid(datdba) = '{{ service }}_owner' AND NOT pg_is_in_recovery()
+      WHERE NOT pg_is_in_recovery() AND (datname IN (TABLE own) OR datdba = 'postgres'::regrole
+        AND substring(datname, '^(.*)_(?:until_[0-9]{8}_[0-9]{6}|restoring)$') IN (TABLE own))
+      ORDER BY datdba <> 'postgres'::regrole
       \gexec
       SELECT 'DROP ROLE ' || string_agg(quote_ident(rolname), ', ') FROM pg_roles
-      WHERE rolname ~ '^{{ service }}((_owner)?(_rotation)?|_restoring)$' AND NOT pg_is_in_recovery()
+      WHERE NOT pg_is_in_recovery() AND (rolname ~ '^{{ service }}(_owner)?(_rotation)?$' OR rolname ~ '_restoring$'
+        AND oid IN (SELECT member FROM pg_auth_members WHERE pg_get_userbyid(roleid) = '{{ service }}_owner'))
       HAVING bool_or(rolname = '{{ service }}_owner')
       \gexec
   register: __patroni_removed

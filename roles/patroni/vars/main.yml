@@ -6,6 +6,9 @@ __patroni_version: "{{ topology_postgres_version | int }}"
 __patroni_packages:
   - "postgresql-{{ __patroni_version }}"
   - "postgresql-client-{{ __patroni_version }}"
+  # The locales and the old names of time zones that databases have under Compose.
+  - locales-all
+  - tzdata-legacy
   - patroni
   - prometheus-postgres-exporter
   - python3-etcd

@@ -20,6 +20,7 @@ from tests.static.inventory.conftest import Inventory, run_playbook
 PACKAGES = (
     *("etcd-server", "haproxy", "iproute2", "nftables", "openssl", "patroni", "pgbouncer", "valkey-server"),
     *("postgresql-17", "postgresql-17-pgvector", "postgresql-17-postgis-3", "python3-etcd", "python3-psycopg2"),
+    "locales-all",
     *(
         "python3-asyncpg",
         "python3-cryptography",

@@ -17,14 +17,26 @@ INIT = [
     {"name": "1.sql", "content": "CREATE EXTENSION vector;\nCREATE TABLE seen (line text DEFAULT '{ü} $HOME');"},
     {"name": "2 rows.sh", "content": "psql -U postgres -d app <<EOF\nINSERT INTO seen DEFAULT VALUES;\nEOF"},
 ]
+WORD = "a b,ü'#"
+LOGIN = {"user": "mia", "password": WORD, "database": "My_Blog"}
+BLOG = {"accept": LOGIN, "locale": "en_US.UTF-8", "time_zone": "Europe/Berlin", "isolation": "serializable"}
 SHOP = {"postgres": TRUSTED | {"extensions": ["vector", "postgis"], "init": INIT}, "valkey": TRUSTED}
 SERVICES: list[dict[str, Any]] = [
     {"name": "shop", "needs": SHOP, "aliases": {"postgres": ["db"], "valkey": ["redis"]}},
     *({"name": f"app{number}", "needs": {"postgres": TRUSTED}} for number in range(2, 6)),
     # It shares both stores, but is not trusted.
     {"name": "plain", "needs": {"postgres": {"name": "shop"}, "valkey": {"name": "shop"}}},
+    {
+        "name": "blog",
+        "needs": {
+            "postgres": TRUSTED | BLOG | {"database": "My_Blog", "connections": 5},
+            "valkey": TRUSTED | {"name": "shop", "accept": {"password": WORD}},
+        },
+    },
+    {"name": "copy", "needs": {"postgres": TRUSTED | {"accept": {"database": "wiki"}, "connections": 5}}},
 ]
-GATEWAY, PLAIN = "10.89.1.1", 6
+GATEWAY, PLAIN, CHECKED, RENAMED = "10.89.1.1", 6, 7, 8
+MIA = r"user=mia password='a b,ü\'#'"
 WHO = "SELECT current_user, current_database()"
 
 
@@ -63,6 +75,67 @@ def python(servers: Servers, program: str) -> str:
 def test_any_login_leads_to_the_own_database(servers: Servers, login: str) -> None:
     assert sql(servers, WHO, login) == "shop_owner|shop"
     assert sql(servers, WHO, login, service=3) == "app3_owner|app3"
+
+
+@pytest.mark.parametrize(
+    ("login", "said"),
+    [
+        (f"{MIA} dbname=My_Blog", "blog_owner|My_Blog"),
+        ("user=mia password=wrong dbname=My_Blog", "password authentication failed"),
+        ("user=mia password=wrong dbname=other", "password authentication failed"),
+        ("user=mia dbname=My_Blog", "no password supplied"),
+        (f"{MIA} user=postgres dbname=My_Blog", "password authentication failed"),
+        (f"{MIA} dbname=blog_test", 'database "blog_test" does not exist'),
+        (MIA, 'database "mia" does not exist'),
+    ],
+)
+def test_only_the_accepted_login_leads_to_the_database(servers: Servers, login: str, said: str) -> None:
+    assert said in sql(servers, WHO, login, CHECKED)
+
+
+def test_drivers_get_the_errors_of_postgresql(servers: Servers) -> None:
+    program = f"""
+        import asyncio, asyncpg
+        async def main():
+            for change in ({{}}, {{"password": "x"}}, {{"database": "x"}}):
+                try:
+                    print(await (await asyncpg.connect(host="10.89.7.1", **{LOGIN!r} | change)).fetchval("SELECT 1"))
+                except asyncpg.PostgresError as error:
+                    print(error.sqlstate)
+        asyncio.run(main())
+    """
+    printed = servers.run("python3", "-", service=CHECKED, data=textwrap.dedent(program))
+    assert printed.split() == ["1", "28P01", "3D000"]
+
+
+def test_the_database_postgres_changes_no_table_and_creates_no_other_database(servers: Servers) -> None:
+    assert sql(servers, "CREATE TABLE posts ()", f"{MIA} dbname=My_Blog", CHECKED) == ""
+    upkeep = f"{MIA} dbname=postgres"
+    assert "read-only" in sql(servers, "DROP TABLE posts", upkeep, CHECKED)
+    assert "already exists" in sql(servers, 'CREATE DATABASE "My_Blog"', upkeep, CHECKED)
+    assert "cannot execute CREATE DATABASE" in sql(servers, "CREATE DATABASE blog_test", upkeep, CHECKED)
+    assert sql(servers, "SELECT 1 FROM pg_database WHERE datname = 'My_Blog'", upkeep, CHECKED) == "1"
+
+
+def test_a_client_that_misses_its_database_can_create_it(servers: Servers) -> None:
+    commands = ("-c", "SELECT count(*) FROM pg_database WHERE datname = 'wiki'", "-c", "CREATE DATABASE wiki")
+    psql = ("psql", "--quiet", "-At", "--set=ON_ERROR_STOP=1", "host=10.89.8.1 user=a dbname=postgres")
+    assert servers.run(*psql, *commands, service=RENAMED) == "0"
+    assert sql(servers, WHO, "user=wiki", RENAMED) == "copy_owner|copy"
+
+
+def test_a_database_has_its_order_time_zone_and_isolation(servers: Servers) -> None:
+    names = "SELECT string_agg(name, ' ' ORDER BY name) FROM unnest('{Zoe,adam,Émil}'::text[]) AS name"
+    query = f"SELECT ({names}), current_setting('timezone'), current_setting('transaction_isolation')"
+    assert sql(servers, query, f"{MIA} dbname=My_Blog", CHECKED) == "adam Émil Zoe|Europe/Berlin|serializable"
+    assert sql(servers, query).replace("Etc/", "") == "Zoe adam Émil|UTC|read committed"
+
+
+def test_a_database_with_data_keeps_its_name_and_its_order(servers: Servers) -> None:
+    first = {"name": "old", "owner": "old_owner", "keep_owner": True}
+    assert "created the database old" in servers.converge(first)["did"]
+    assert servers.converge(first | {"locale": "en_US.UTF-8"})["did"] == []
+    assert "is in the database old, not in young" in servers.converge(first | {"name": "young"})["msg"]
 
 
 def test_the_connection_between_hosts_is_encrypted(servers: Servers) -> None:
@@ -273,6 +346,45 @@ def test_any_login_leads_to_the_own_valkey(servers: Servers, login: str) -> None
     assert python(servers, program).replace("b'default'", "default") == "1000000 default 15"
 
 
+@pytest.mark.parametrize("protocol", [2, 3])
+@pytest.mark.parametrize(
+    ("login", "works"),
+    [
+        ({"password": WORD}, True),
+        ({"username": "default", "password": WORD}, True),
+        ({"username": "other", "password": WORD}, False),
+        ({"password": "wrong"}, False),
+        ({}, False),
+    ],
+)
+def test_only_the_accepted_password_leads_to_the_valkey(servers: Servers, login, works, protocol) -> None:
+    program = f"""
+        import redis
+        try:
+            print(redis.Redis("10.89.7.1", protocol={protocol}, **{login!r}).set("a", "b"))
+        except redis.AuthenticationError:
+            print(False)
+    """
+    assert servers.run("python3", "-", service=CHECKED, data=textwrap.dedent(program)) == str(works)
+
+
+def test_a_valkey_shows_its_settings_and_grows(servers: Servers) -> None:
+    program = """
+        client = redis.Redis(HOST, decode_responses=True)
+        settings = client.config_get("*")
+        for number in range(200):
+            client.setrange(f"large{number}", 2**20, "x")
+        print(settings["maxmemory-policy"], len(client.keys("large?*")), client.flushdb())
+        copy = redis.Redis(HOST, port=15479, username=settings["primaryuser"], password=settings["primaryauth"])
+        for command in ("PING", "REPLICAOF NO ONE", "PUBLISH __sentinel__:hello a", "CONFIG REWRITE"):
+            try:
+                print(copy.execute_command(*command.split()))
+            except redis.exceptions.NoPermissionError:
+                print("refused")
+    """
+    assert python(servers, program).split() == ["noeviction", "200", "True", "True", *["refused"] * 3]
+
+
 @pytest.mark.parametrize(
     ("parts", "answer"),
     [
@@ -324,8 +436,7 @@ def test_the_commands_of_job_queues_and_caches_are_allowed(servers: Servers) -> 
     allowed += ["SCRIPT LOAD return", "FUNCTION LIST", "COMMAND COUNT", "MEMORY USAGE a", "PUBLISH /0.celery.pidbox a"]
     for command in allowed:
         servers.run("valkey-cli", "-e", "-h", GATEWAY, *command.split(), service=1)
-    # It would show the password of the replicas.
-    assert "NOPERM" in servers.refusal("valkey-cli", "-e", "-h", GATEWAY, "CONFIG", "GET", "*", service=1)
+    assert "NOPERM" in servers.refusal("valkey-cli", "-e", "-h", GATEWAY, "CONFIG", "SET", "dir", "/", service=1)
 
 
 def test_the_port_with_a_password_still_needs_it(servers: Servers) -> None:
@@ -339,6 +450,8 @@ def test_the_database_still_has_its_port_with_a_password(servers: Servers) -> No
         login = f"port=15432 dbname=shop sslmode=require user={user}"
         assert sql(servers, WHO, f"{login} password={password[user]}", service) == f"{user}|shop"
         assert "authentication failed" in sql(servers, WHO, f"{login} password=changeme", service)
+    login = f"port=15432 dbname=blog sslmode=require user=blog_owner password={password['blog_owner']}"
+    assert sql(servers, WHO, login, CHECKED) == "blog_owner|My_Blog"
 
 
 @pytest.mark.parametrize(("port", "first"), [(5432, r"\0\0\0\x09\0\3\0\0\0"), (15432, "any"), (6379, r"PING\r\n")])
