@@ -1,5 +1,7 @@
 """Describe a plan. It shows no command and no value of a variable, since either can be secret."""
 
+import re
+import textwrap
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
@@ -9,6 +11,7 @@ from freehold.compose.plan import Plan
 from freehold.compose.service import Service
 from freehold.model.forms import visible
 
+WIDTH, INDENT = 100, 12
 GRANT_ADVICE = "If you agree, add these lines to the list in group_vars/all/main.yml of the inventory, or start it:"
 EGRESS = {"names": "name servers", "internet": "port 443 of public addresses", "public": "public addresses"}
 
@@ -24,9 +27,24 @@ def text(plan: Plan) -> str:
     for one in plan.services:
         kind = "web service" if one.entry.get("routes") else "job" if one.is_job else "service"
         lines += [""] * bool(lines[-1]) + [f"{one.key}: {one.outcome or f'{kind} {one.name}'}"]
-        lines += [_row(name, value) for name, value in _facts(one) if value] if one.entry else []
+        lines += [_row(name, value) for name, value in _facts(one, plan) if value] if one.entry else []
+    lines += ["", _failover(plan)] * bool(plan.applications)
     # Otherwise a text of the file could forge or hide lines.
-    return "\n".join(map(visible, lines)).rstrip()
+    shown = ((visible(line), line in plan.grants) for line in lines)
+    return "\n".join(line if is_to_copy else _wrapped(line) for line, is_to_copy in shown).rstrip()
+
+
+def _wrapped(line: str) -> str:
+    """Return a line in WIDTH columns. Code stays in one piece if it fits, so that users can copy it."""
+    kept = re.sub("`[^`]*`", lambda code: code[0].replace(" ", " \0"[len(code[0]) < WIDTH - INDENT - 1]), line)
+    return textwrap.fill(kept, WIDTH, subsequent_indent=" " * INDENT, break_on_hyphens=False).replace("\0", " ")
+
+
+def _failover(plan: Plan) -> str:
+    """Return whether the application as a whole survives a dead host."""
+    if tied := [one.key for one in plan.applications if one.entry.get("volumes") and not one.is_job]:
+        return f"If the host with its volumes dies, these services are down until it is back: {', '.join(tied)}."
+    return "If any one host dies, the others take over." if plan.has_spare_host else "It has only one host."
 
 
 def differs(first: Plan, second: Plan) -> bool:
@@ -52,7 +70,7 @@ def _rows(name: str, texts: list[str]) -> list[str]:
     return [_row(name, one) for one in dict.fromkeys(texts)]
 
 
-def _facts(service: Service) -> Iterator[tuple[str, object]]:
+def _facts(service: Service, plan: Plan) -> Iterator[tuple[str, object]]:
     entry = service.entry
     yield "image", f"built in {service.source.context}" if service.source.context else service.source.image
     yield "runs", _count(service) + _limits(entry)
@@ -68,7 +86,7 @@ def _facts(service: Service) -> Iterator[tuple[str, object]]:
         yield "publish", f"port {port} of the edge is open to {', '.join(uses.texts(entry, 'publish.allow'))}"
     yield "ready", entry.get("health") or "when its port is open" * bool(entry["routes"])
     yield "after", ", ".join(entry.get("after", []))
-    yield "calls", ", ".join(host for host, name in entry.get("calls", {}).items() if name != service.name)
+    yield "calls", _calls(service, plan)
     yield "metrics", entry.get("metrics")
     yield "needs", ", ".join(_needs(entry))
     yield "schedules", ", ".join(uses.texts(entry, "schedules.name"))
@@ -92,12 +110,18 @@ def _facts(service: Service) -> Iterator[tuple[str, object]]:
     yield "secrets", ", ".join(named + by_hand)
 
 
+def _calls(service: Service, plan: Plan) -> str:
+    called = {host: name for host, name in service.entry.get("calls", {}).items() if name != service.name}
+    others = {one.name for one in plan.applications if not one.is_job} - {service.name}
+    return "all services of the project" if len(called) > 1 and {*called.values()} == others else ", ".join(called)
+
+
 def _count(service: Service) -> str:
     entry = service.entry
     if service.is_job:
-        return "once for each deploy"
+        return "to its end, in each deploy"
     if entry.get("singleton"):
-        return "once, with failover"
+        return "1 replica, with failover"
     return (
         "by load"
         if entry.get("scaling")
