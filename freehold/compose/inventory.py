@@ -16,6 +16,7 @@ from freehold.service_data import secret_versions, service_numbers
 
 GRANTS = "service_compose_grants"
 QUOTAS = ("swift_default_quota_mb", "rabbitmq_queue_quota_mb", "rabbitmq_max_queues")
+POSTGRES = ("topology_postgres_version", "patroni_databases", "topology_application")
 
 
 @dataclass(frozen=True)
@@ -42,6 +43,9 @@ class Inventory:
     edge: Mapping[str, Any] = field(default_factory=dict, repr=False)
     # The projects and services that have a deploy key.
     keyed: Collection[str] = ()
+    postgres_version: int = 17
+    # The databases and the users of PostgreSQL that are not those of a need.
+    platform_names: Collection[str] = ()
 
     def files_of(self, project: str) -> list[str]:
         """Return the further Compose files of a project's last deploy."""
@@ -57,7 +61,7 @@ class Inventory:
             name,
             "app[0]:postgres[0]:rabbitmq[0]:edge[0]",
             "group_names",
-            *dict.fromkeys((*wanted, *QUOTAS, *public_names.VARIABLES, deploy_keys.VARIABLE)),
+            *dict.fromkeys((*wanted, *QUOTAS, *POSTGRES, *public_names.VARIABLES, deploy_keys.VARIABLE)),
         )
         if not (found := _first(hosts, "app")):
             raise UserError(f"inventories/{name} has no host in the group app.")
@@ -82,12 +86,20 @@ class Inventory:
             quotas=_quotas(_first(hosts, "postgres"), _first(hosts, "rabbitmq")),
             edge={name: value for name, value in _first(hosts, "edge").items() if name in public_names.VARIABLES},
             keyed={name for key in keys for name in key.services or [key.project]},
+            postgres_version=int(found["topology_postgres_version"]),
+            platform_names=_platform_names(_first(hosts, "postgres") or found),
         )
 
 
 def _first(hosts: Mapping[str, Mapping[str, Any]], group: str) -> Mapping[str, Any]:
     """Return the variables of a host of a group, or none."""
     return next((one for one in hosts.values() if group in one["group_names"]), {})
+
+
+def _platform_names(host: Mapping[str, Any]) -> set[str]:
+    databases = host["patroni_databases"] or (host["topology_application"] or {}).get("patroni_databases", [])
+    listed = {name for one in databases for name in (one["name"], one["owner"], *one.get("users", ()))}
+    return listed | {"keycloak", "replicator", "rewind", "prometheus", "public", "none"}
 
 
 def _quotas(storage: Mapping[str, Any], broker: Mapping[str, Any]) -> dict[str, int]:

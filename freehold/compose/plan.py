@@ -20,6 +20,11 @@ from freehold.model.services import text_problems
 # The proxies know Keycloak, Grafana and the log search by these names.
 PLATFORM_SERVICES = ("identity", "grafana", "logs")
 TOP_KEYS = ("services", "name", "volumes", "networks", "secrets", "configs")
+LIMITS = {
+    "postgres": "It has one database, and its user is no superuser.",
+    "valkey": "It refuses commands for administrators, such as CONFIG SET.",
+    "rabbitmq": "Clients must use TLS. Durable queues are quorum queues, and have a quota.",
+}
 
 
 @dataclass
@@ -44,6 +49,7 @@ class Plan:
     questions: list[str] = field(default_factory=list)
     secret_names: dict[str, list[str]] = field(default_factory=dict)
     noted: dict[str, str] = field(default_factory=dict)
+    has_spare_host: bool = False
 
     @property
     def is_possible(self) -> bool:
@@ -80,13 +86,16 @@ def make(
     _prepare(project, document, declared or {})
     entries.fill(project)
     plan.previous, plan.applications, plan.replaced = project.previous, project.applications, project.stores
+    plan.has_spare_host = inventory.groups.get("app", 0) > 1
     plan.problems += project.problems
     plan.notes += project.notes
     for one in plan.applications:
         one.problems += [f"{text}." for text in text_problems(one.entry)]
     _check_clashes(plan, inventory)
     _check_reach(plan, document, inventory)
-    plan.owner = replace(plan.owner, domain=project.domain)
+    needs = [one.entry.get("needs", {}).get("postgres", {}) for one in plan.applications]
+    databases = {str(need["name"]): str(need["database"]) for need in needs if {"name", "database"} <= need.keys()}
+    plan.owner = replace(plan.owner, domain=project.domain, databases=project.owner.databases | databases)
     _check_volumes(plan)
     _check_file(plan, document)
     plan.questions += chosen.questions + _questions(plan)
@@ -116,8 +125,14 @@ def _prepare(project: Project, document: Document, declared: Mapping[str, Declar
 
 def _questions(plan: Plan) -> list[str]:
     replaced = [
-        f"Replace {one.service.key} by the platform's {TITLES[one.kind]}, without its data? {one.limits}"
+        f"Give {one.service.key} failover and backups, with the platform's {TITLES[one.kind]}? {LIMITS[one.kind]} To "
+        "keep the container, set `x-freehold: {replace: false}`."
         for one in plan.new_stores
+    ]
+    replaced += [
+        f"Start {one.service.key} empty, without the data of its container? Its volume stays."
+        for one in plan.new_stores
+        if one.service.previous
     ]
     # A store of the platform that becomes a container.
     needs = {need.get("name") for one in plan.previous for need in one.get("needs", {}).values()}

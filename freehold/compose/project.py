@@ -4,6 +4,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from freehold.compose.inventory import Inventory
+from freehold.compose.record import Owner
 from freehold.compose.service import Service
 
 BY_EDGE = "replaced by the edge"
@@ -12,12 +13,11 @@ TITLES = {"postgres": "PostgreSQL", "valkey": "Valkey", "rabbitmq": "RabbitMQ"}
 
 @dataclass(eq=False)
 class Store:
-    """A replaced service, the options of its need, and what the user must know before agreeing to that."""
+    """A replaced service, and the options of its need."""
 
     service: Service
     kind: str
     options: dict[str, Any]
-    limits: str = ""
 
 
 @dataclass
@@ -43,6 +43,13 @@ class Project:
         """Return the entries of the last deploy."""
         return self.inventory.projects.get(self.name, [])
 
-    def had_need(self, kind: str, name: str) -> bool:
-        """Return whether the last deploy replaced a store."""
-        return any(one.get("needs", {}).get(kind, {}).get("name") == name for one in self.previous)
+    @property
+    def owner(self) -> Owner:
+        """Return what the project owns, also after it was removed."""
+        return self.inventory.owners.get(self.name, Owner())
+
+    def had_store(self, kind: str, name: str) -> bool:
+        """Return whether a store's data is in the platform: the last deploy replaced it, or did so before a removal."""
+        if self.previous:
+            return any(one.get("needs", {}).get(kind, {}).get("name") == name for one in self.previous)
+        return name in self.owner.names.get(kind, ()) and name not in self.owner.names.get("service", ())

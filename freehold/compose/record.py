@@ -33,6 +33,8 @@ class Owner:
     names: dict[str, list[str]] = field(default_factory=dict)
     files: list[str] = field(default_factory=list)
     domain: str = ""
+    # The name in PostgreSQL of each store that has another one there.
+    databases: dict[str, str] = field(default_factory=dict)
 
 
 def file_of(inventory: str) -> Path:

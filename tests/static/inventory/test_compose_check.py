@@ -16,7 +16,7 @@ services:
   web: {image: app, ports: [80], depends_on: {migrate: {condition: service_completed_successfully}}}
   migrate: {image: app, command: migrate}
   search: {image: meilisearch, environment: {A_URL: "http://web"}}
-  cache: {image: redis}
+  cache: {image: 'redis:7.2'}
 secrets: {key: {file: more.yaml}}
 """
 

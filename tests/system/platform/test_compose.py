@@ -71,7 +71,7 @@ def test_two_deploys_keep_the_data_until_it_is_deleted(site: Site, folder: Path)
         assert first in client.get("/guestbook/names").text
         assert client.get("/guestbook/starts").text.endswith("first\nsecond\n")
 
-    databases = "SELECT datname FROM pg_database WHERE datname ~ '^guestbook'"
+    databases = "SELECT datname FROM pg_database WHERE datname = 'book'"
     remove = ("remove", "guestbook", "--project", f"--confirm={site.inventory}")
     freehold(*remove, seconds=SECONDS)
     assert "guestbook" not in site.ask(site.groups["app"][0], "sudo podman ps")

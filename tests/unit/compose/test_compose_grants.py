@@ -89,10 +89,10 @@ def printed_grants(plan: Plan) -> list[dict[str, str]]:
         ("x-freehold: {needs: {bucket: {name: shop-admin}}}", "", "bucket", "shop-admin"),
         ("x-freehold: {needs: {bucket: {name: shop-old}}}", "", "bucket", "shop-old"),
         ("x-freehold: {needs: {bucket: {name: shop-eu-files}}}", "", "bucket", "shop-eu-files"),
-        ("", "db: {image: postgres}", "postgres", "shop-db"),
-        ("", "pg: {image: postgres, x-freehold: {name: keycloak}}", "postgres", "keycloak"),
-        ("", "pg: {image: postgres, x-freehold: {from: crm}}", "external", "crm"),
-        ("", "pg: {image: postgres, x-freehold: {extensions: [citext, dblink]}}", "extension", "dblink"),
+        ("", "db: {image: 'postgres:17'}", "postgres", "shop-db"),
+        ("", "pg: {image: 'postgres:17', x-freehold: {name: keycloak}}", "postgres", "keycloak"),
+        ("", "pg: {image: 'postgres:17', x-freehold: {from: crm}}", "external", "crm"),
+        ("", "pg: {image: 'postgres:17', x-freehold: {extensions: [citext, dblink]}}", "extension", "dblink"),
         ("x-freehold: {needs: {bucket: {from: s3}}}", "", "external", "s3"),
         ("x-freehold: {needs: {mail: {}}}", "", "external", "mail"),
         ("x-freehold: {egress: [names, office]}", "", "egress", "office"),
@@ -151,12 +151,12 @@ def test_the_backups_of_a_volume_are_no_bucket_of_a_project(tmp_path: Path) -> N
 
 
 def test_a_store_stays_with_its_project(tmp_path: Path) -> None:
-    store = "api-db: {image: postgres}"
+    store = "api-db: {image: 'postgres:17'}"
     first = deployed(planned(tmp_path / "a", "", store))
     joined = {"name": "report", "routes": [], "needs": {"postgres": {"name": "shop-api-db"}}}
     assert planned(tmp_path / "a", "", store, replace(first, services=[*first.services, joined])).is_possible
     unused = deployed(planned(tmp_path / "a", "", "", first), first)
-    plan = planned(tmp_path / "b", "", "db: {image: postgres}", unused, "shop-api")
+    plan = planned(tmp_path / "b", "", "db: {image: 'postgres:17'}", unused, "shop-api")
     assert "the database shop-api-db belongs to the project shop" in report.text(plan)
 
 

@@ -119,7 +119,10 @@ def test_mounted_code_is_left_out_if_the_image_has_it(shop: Shop, recipe: str, i
         (mounting("../outside:/etc/a:ro"), ""),
         (mounting("./conf:/etc/a:ro"), ""),
         ("web: {image: app, secrets: [a]}", "secrets: {a: {file: ../outside}}"),
-        ("web: {image: app}, db: {image: postgres, volumes: ['../outside:/docker-entrypoint-initdb.d/a.sql']}", ""),
+        (
+            "web: {image: app}, db: {image: 'postgres:17', volumes: ['../outside:/docker-entrypoint-initdb.d/a.sql']}",
+            "",
+        ),
     ],
 )
 def test_a_file_outside_the_project_needs_a_grant(shop: Shop, services: str, top: str) -> None:

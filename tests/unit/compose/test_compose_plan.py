@@ -12,7 +12,7 @@ from freehold.compose.plan import Plan, make
 from freehold.errors import UserError
 
 HOSTS = Inventory({"app": 2, "volumes": 1})
-STORES = "db: {image: 'postgres:17'}, cache: {image: redis}"
+STORES = "db: {image: 'postgres:17'}, cache: {image: 'redis:7.2'}"
 WAITS = "depends_on: {job: {condition: service_completed_successfully}}"
 
 
@@ -92,7 +92,7 @@ def test_the_plan_shows_the_egress_that_a_service_gets(tmp_path: Path) -> None:
 
 
 def test_the_plan_leads_with_what_the_user_must_decide(tmp_path: Path) -> None:
-    others = "job: {image: app, dns: a, scale: 2}, cache: {image: redis}"
+    others = "job: {image: app, dns: a, scale: 2}, cache: {image: 'redis:7.2'}"
     lines = report.text(planned(tmp_path, "privileged: true, dns: a, scale: 2", others)).splitlines()
     assert lines[0] == "Plan for shop, from compose.yaml"
     assert [line.split()[0] for line in lines[1 : lines.index("")]] == ["STOP", "question", "note"]
@@ -101,10 +101,12 @@ def test_the_plan_leads_with_what_the_user_must_decide(tmp_path: Path) -> None:
 
 def test_an_ordinary_file_gets_no_note(tmp_path: Path) -> None:
     web = "restart: always, container_name: web, scale: 2, environment: ['DATABASE_URL=postgres://db/a']"
-    first = planned(tmp_path, web, "db: {image: postgres}")
+    first = planned(tmp_path, web, "db: {image: 'postgres:17'}")
     known = [one.entry for one in first.applications]
     inventory = Inventory(HOSTS.groups, known, {"shop": known}, {"shop": first.owner})
-    assert not re.search("note|question|STOP", report.text(planned(tmp_path, web, "db: {image: postgres}", inventory)))
+    assert not re.search(
+        "note|question|STOP", report.text(planned(tmp_path, web, "db: {image: 'postgres:17'}", inventory))
+    )
 
 
 @pytest.mark.parametrize(
@@ -148,3 +150,16 @@ def test_a_wrong_form_causes_no_traceback(tmp_path: Path, value: str) -> None:
     for web in own + [f"{key}: {value}" for key in (*keys.MAPPED.split(), "networks", "x-freehold") if "." not in key]:
         with suppress(UserError):
             report.text(planned(tmp_path, web, STORES))
+
+
+def test_the_text_grows_only_with_the_number_of_services(shop) -> None:
+    few, many = (
+        report.text(shop.plan(", ".join(f"app{number}: {{image: app}}" for number in range(count))))
+        for count in (20, 60)
+    )
+    assert len(many) < 3.1 * len(few)
+
+
+def test_the_plan_ends_with_what_a_dead_host_means(shop) -> None:
+    assert report.text(shop.plan(f"web: {{image: app}}, {STORES}")).endswith("the others take over.")
+    assert report.text(shop.plan("web: {image: app}, sql: {image: a, volumes: ['aa:/a']}")).endswith("is back: sql.")

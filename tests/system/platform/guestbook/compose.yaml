@@ -38,7 +38,7 @@ services:
     environment: [POSTGRES_USER=book, POSTGRES_PASSWORD=local]
     volumes: ["data:/var/lib/postgresql/data"]
   queue:
-    image: redis:7
+    image: redis:7.2
     x-freehold: {memory_mb: 16}
 
 volumes:

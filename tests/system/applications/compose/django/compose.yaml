@@ -44,7 +44,7 @@ services:
       - postgres_data:/var/lib/postgresql/data
 
   redis:
-    image: docker.io/redis:7
+    image: docker.io/redis:7.2
 
 volumes:
   postgres_data: {}

@@ -65,7 +65,7 @@ services:
       - ./schema.sql:/docker-entrypoint-initdb.d/schema.sql:ro
 
   redis:
-    image: redis:7-alpine
+    image: redis:7.2-alpine
     networks: [back]
 
 networks:
