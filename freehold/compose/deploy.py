@@ -92,7 +92,7 @@ def _show(inventory: str, plan: Plan, *, is_validated: bool) -> None:
     if plan.is_possible and not is_validated:
         with phase("validate"):
             plan.problems += validation.problems(inventory, plan)
-    print(report.text(plan), end="\n\n", flush=True)
+    print(report.wrapped(plan), end="\n\n", flush=True)
     if not plan.is_possible:
         raise UserError("Nothing is changed. Fix the lines marked STOP (docs/how-to/compose.md).")
 

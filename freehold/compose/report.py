@@ -30,12 +30,16 @@ def text(plan: Plan) -> str:
         lines += [_row(name, value) for name, value in _facts(one, plan) if value] if one.entry else []
     lines += ["", _failover(plan)] * bool(plan.applications)
     # Otherwise a text of the file could forge or hide lines.
-    shown = ((visible(line), line in plan.grants) for line in lines)
-    return "\n".join(line if is_to_copy else _wrapped(line) for line, is_to_copy in shown).rstrip()
+    return "\n".join(map(visible, lines)).rstrip()
+
+
+def wrapped(plan: Plan) -> str:
+    """Return the text in WIDTH columns, except for the grants, which users copy."""
+    return "\n".join(line if line.startswith("  - ") else _wrapped(line) for line in text(plan).split("\n"))
 
 
 def _wrapped(line: str) -> str:
-    """Return a line in WIDTH columns. Code stays in one piece if it fits, so that users can copy it."""
+    """Return a line as several. Code stays in one piece if it fits, so that users can copy it."""
     kept = re.sub("`[^`]*`", lambda code: code[0].replace(" ", " \0"[len(code[0]) < WIDTH - INDENT - 1]), line)
     return textwrap.fill(kept, WIDTH, subsequent_indent=" " * INDENT, break_on_hyphens=False).replace("\0", " ")
 

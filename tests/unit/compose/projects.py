@@ -35,8 +35,8 @@ class Shop:
         self.write({"compose.yaml": f"name: shop\nservices: {{{services}}}\n{top}"})
         files = document.read([self.folder], {"TOKEN": "hunter2"}, self.inventory)
         plan = make(files, self.inventory, domain, self.declared)
-        assert "hunter2" not in (text := report.text(plan))
-        assert all(len(line) <= report.WIDTH or line in plan.grants for line in text.splitlines())
+        assert "hunter2" not in report.text(plan)
+        assert all(len(line) <= report.WIDTH or line in plan.grants for line in report.wrapped(plan).splitlines())
         return plan
 
     def entries(self, services: str, top: str = "", domain: str = "") -> dict[str, dict[str, Any]]:
@@ -61,12 +61,7 @@ def entries(plan: Plan) -> dict[str, dict[str, Any]]:
 
 def said(plan: Plan, kind: str) -> str:
     """Return the lines of a kind: STOP, question or note."""
-    return "\n".join(re.findall(rf"(?m)^  {kind} +(.*)", unwrapped(plan)))
-
-
-def unwrapped(plan: Plan) -> str:
-    """Return the text of a plan with each remark in one line."""
-    return re.sub(f"\n {{{report.INDENT}}}", " ", report.text(plan))
+    return "\n".join(re.findall(rf"(?m)^  {kind} +(.*)", report.text(plan)))
 
 
 def routes(plan: Plan) -> list[str]:

@@ -93,7 +93,7 @@ def test_services_share_what_has_the_same_name() -> None:
     found = all_needs([service(needs=web), service("worker", needs=worker)], URL)
     (database,) = found["databases"]
     assert (database["extensions"], database["connections"], database["owner_connections"]) == (["citext"], 4, 7)
-    assert [one["pattern"] for one in found["policies"]] == [r"^a\.b$", r"^a\.b\-dead$", "^c$", r"^c\-dead$"]
+    assert [one["pattern"] for one in found["policies"]] == [r"^a\.b$", r"^a\.b\-dead$", "^c$", r"^c\-dead$", ".*"]
     assert found["problems"] == [
         "`needs.bucket.public` of the shared bucket shop is True for shop and False for worker: give it once"
     ]

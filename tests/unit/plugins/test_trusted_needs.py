@@ -22,17 +22,17 @@ def test_only_the_service_that_is_trusted_gets_a_way_without_a_login() -> None:
     shop, other = service(needs=TRUSTED, aliases=aliases), service("other", number=8, needs=SHARED, aliases=aliases)
     needs = all_needs([shop, other], URL)
     found = trusted_stores(needs, [shop, other], "10.89")
-    assert [(one["port"], one["gateways"]) for one in found] == [(5432, ["10.89.7.1"]), (6379, ["10.89.7.1"])]
+    assert [(one["port"], [*one["gateways"]]) for one in found] == [(5432, ["10.89.7.1"]), (6379, ["10.89.7.1"])]
     assert trusted_stores(needs, [other], "10.89") == []
     assert (trusted_ports(shop), alias_ports(shop, components.PORTS)) == ([5432, 6379], [])
     assert (trusted_ports(other), alias_ports(other, components.PORTS)) == ([], [[5432, 15432], [6379, 15479]])
     assert trusted_logins(all_needs([other], URL)["databases"], ["10.0.0.0/8"]) == []
 
 
-@pytest.mark.parametrize(("needs", "connections", "memory_mb"), [(TRUSTED, 63, 128), (SHARED, 3, 64)])
-def test_the_defaults_are_larger_only_with_trusted(needs: dict[str, Any], connections: int, memory_mb: int) -> None:
+@pytest.mark.parametrize(("needs", "connections", "may_grow"), [(TRUSTED, 63, True), (SHARED, 3, None)])
+def test_the_defaults_are_larger_only_with_trusted(needs: dict[str, Any], connections, may_grow) -> None:
     found = all_needs([service(needs=needs)], URL)
-    assert (found["databases"][0]["owner_connections"], found["valkeys"][0]["memory_mb"]) == (connections, memory_mb)
+    assert (found["databases"][0]["owner_connections"], found["valkeys"][0].get("may_grow")) == (connections, may_grow)
 
 
 def test_an_own_address_wins_only_with_trusted() -> None:
@@ -45,10 +45,22 @@ def test_an_own_address_wins_only_with_trusted() -> None:
     assert len(given(service(needs=SHARED, settings=settings, secrets=["REDIS_URL"]))["shop"]["clashes"]) == 2
 
 
+def test_a_service_with_its_own_login_gets_only_the_variables_that_it_sets() -> None:
+    needs = {kind: need | {"accept": {}} for kind, need in TRUSTED.items()}
+    assert given(service(needs=needs))["shop"]["replica"] == {"variables": {}, "files": []}
+    found = given(service(needs=needs, settings={"USER": "{needs.postgres.user}"}))["shop"]
+    assert found["one_off"]["variables"] == {"USER": "shop_owner"}
+
+
+def test_two_needs_cannot_have_one_database() -> None:
+    blog = service("blog", needs={"postgres": {"database": "shop"}})
+    assert "both have the database shop" in all_needs([service(needs={"postgres": {}}), blog], URL)["problems"][0]
+
+
 @pytest.mark.parametrize(("step", "secret"), [("accept", "old"), ("switch", "new"), ("forget", "new")])
 def test_the_proxy_uses_a_password_that_valkey_has_had_since_the_step_before(step: str, secret: str) -> None:
     rotation = {"step": step, "secrets": {"needs_secret": {"way": "spare", "old": "old", "new": "new"}}}
-    found = trusted_passwords([{"kind": "valkey", "name": "shop"}], "new", rotation)
+    found = trusted_passwords([{"kind": "valkey", "name": "shop", "gateways": {}}], "new", rotation)
     assert found == f"shop {needs_password(secret, 'valkey', 'shop')}\n"
 
 
@@ -61,6 +73,8 @@ def test_the_proxy_uses_a_password_that_valkey_has_had_since_the_step_before(ste
         ({"postgres": {"init": [SCRIPT, SCRIPT]}}, "two scripts with the name a.sql"),
         ({"postgres": {"init": [SCRIPT | {"content": "x" * (init_scripts.MAX_BYTES + 1)}]}}, "freehold import"),
         ({"postgres": {"from": "rds", "trusted": True}}, "has no effect with `from`"),
+        ({"valkey": {"accept": {"password": "a"}}}, "needs `trusted: true`"),
+        ({"postgres": {"database": "shop_restoring"}}, "at most 40 letters"),
         ({"valkey": {"cluster": True, "trusted": True}}, "has no effect with `cluster`"),
     ],
 )
