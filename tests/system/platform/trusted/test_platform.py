@@ -14,7 +14,7 @@ from tests.support.site import HostError, Site
 
 pytestmark = pytest.mark.slow("ten minutes", "applications")
 
-NAME, GATEWAY = "ordinary", "10.89.91.1"
+NAME, DATABASE, GATEWAY = "ordinary", "Its_Data", "10.89.91.1"
 INIT = [{"name": "1.sql", "content": "CREATE EXTENSION vector; CREATE TABLE seen AS SELECT '[3,4]'::vector AS place;"}]
 ENTRY = {
     "name": NAME,
@@ -24,13 +24,29 @@ ENTRY = {
     "drain_seconds": 1,
     "settings": {"DATABASE_URL": "postgres://app:changeme@db/app", "REDIS_URL": "redis://:changeme@redis/2"},
     "aliases": {"postgres": ["db"], "valkey": ["redis"]},
-    "needs": {"postgres": {"trusted": True, "extensions": ["vector"], "init": INIT}, "valkey": {"trusted": True}},
+    "needs": {
+        "postgres": {"trusted": True, "extensions": ["vector"], "init": INIT, "database": DATABASE}
+        | {"locale": "en_US.UTF-8", "accept": {"user": "app", "password": "changeme", "database": "app"}},
+        "valkey": {"trusted": True, "accept": {"password": "changeme"}},
+        "rabbitmq": {},
+    },
 }
 PROGRAM = """
 import os, psycopg, valkey
 pool = [psycopg.connect(os.environ["DATABASE_URL"], autocommit=True, connect_timeout=10) for _ in range(20)]
 print(*pool[-1].execute("UPDATE seen SET place = place RETURNING current_user, place <-> '[0,0]'").fetchall())
-print(valkey.from_url(os.environ["REDIS_URL"]).set("key", 1), valkey.Valkey("redis", db=2).get("key"))
+print(valkey.from_url(os.environ["REDIS_URL"]).set("key", 1), valkey.Valkey("redis", db=2, password="changeme").get("key"))
+assert pool[0].execute("SELECT 'adam' < 'Zoe'").fetchone() == (True,)
+"""
+RETURNING = """
+import os, pika
+channel = pika.BlockingConnection(pika.URLParameters(os.environ["AMQP_URL"])).channel()
+channel.queue_declare("own", durable=True)
+channel.confirm_delivery()
+channel.basic_publish("", "own", b"kept")
+for _, (delivery, _, body) in zip(range(25), channel.consume("own", inactivity_timeout=10)):
+    channel.basic_nack(delivery.delivery_tag)
+print(body.decode())
 """
 
 
@@ -65,6 +81,12 @@ def test_each_replica_uses_its_stores_and_a_second_run_changes_nothing(site: Sit
     works(site, site.groups["app"])
 
 
+def test_its_own_queue_keeps_a_message_that_is_returned_and_is_watched(site: Site) -> None:
+    assert site.ask(site.groups["app"][0], f"sudo podman exec --interactive {NAME}-1 python3 -", RETURNING) == "kept"
+    used = 'rabbitmq_detailed_queue_messages_bytes{queue="own"} > 0 and on (vhost) freehold_queue_quota_bytes'
+    watch.wait_for(lambda: [] if watch.query(site, used) else ["no size of the queue"])
+
+
 @pytest.mark.parametrize("port", [5432, 6379])
 def test_the_host_and_another_service_do_not_get_in(site: Site, port: int) -> None:
     host, connect = site.groups["app"][0], f"import socket; socket.create_connection(('{GATEWAY}', {port}), 2)"
@@ -79,9 +101,11 @@ def test_its_database_goes_back_alone_and_that_can_be_undone(site: Site) -> None
     done = 'freehold_backup_done_timestamp_seconds{part="database"}'
     watch.wait_for(lambda: [] if watch.query(site, done) else ["no backup yet"])
     moment, confirm = datetime.now(UTC).isoformat(" "), f"--confirm={site.inventory}"
-    site.sql("ALTER TABLE seen RENAME TO migrated", NAME)
+    site.sql("ALTER TABLE seen RENAME TO migrated", DATABASE)
     standby = next(host for host in site.groups["data"] if host != site.primary())
-    site.ask(standby, f"sudo systemd-run --collect --unit=reader --uid=postgres psql -c 'SELECT pg_sleep(600)' {NAME}")
+    site.ask(
+        standby, f"sudo systemd-run --collect --unit=reader --uid=postgres psql -c 'SELECT pg_sleep(600)' {DATABASE}"
+    )
 
     printed = freehold("restore", f"--service={NAME}", f"--to={moment}", confirm, seconds=300)
     works(site, site.groups["app"])
@@ -91,7 +115,7 @@ def test_its_database_goes_back_alone_and_that_can_be_undone(site: Site) -> None
     assert f"--undo {kept}" in printed
 
     printed = freehold("restore", f"--service={NAME}", f"--undo={kept}", confirm)
-    site.sql("ALTER TABLE migrated RENAME TO seen", NAME)
+    site.sql("ALTER TABLE migrated RENAME TO seen", DATABASE)
     works(site, site.groups["app"])
     freehold(*shlex.split(printed.rpartition("freehold ")[2]), confirm)
     assert site.sql("SELECT count(*) FROM pg_database WHERE datname ~ '_until_'") == [["0"]]
@@ -121,3 +145,10 @@ def test_it_survives_a_new_certificate(site: Site) -> None:
 def test_it_survives_new_passwords(site: Site) -> None:
     freehold("secrets", "rotate", seconds=3600)
     works(site, site.groups["app"])
+
+
+def test_its_database_is_deleted_on_request(site: Site) -> None:
+    variables_file(site).unlink()
+    freehold("remove", NAME, "--delete-data", f"--confirm={site.inventory}", seconds=1200)
+    names = site.sql("SELECT datname FROM pg_database UNION ALL SELECT rolname FROM pg_roles", "postgres")
+    assert not [name for (name,) in names if name.startswith((NAME, DATABASE))]
