@@ -7,11 +7,14 @@ from __future__ import annotations
 
 import base64
 import contextlib
+import csv
 import fnmatch
 import glob
+import http.client
 import json
 import os
 import re
+import socket
 import subprocess
 import sys
 import time
@@ -36,6 +39,8 @@ STORES = {"valkey": SPREAD, "rabbitmq": "/etc/rabbitmq/rabbitmq.conf"}
 OPEN_VOLUME = "/var/lib/freehold-volumes/{}/open"
 SINGLETONS, LOCKS = "/etc/freehold/singletons.json", "/run/freehold-singletons"
 REMEMBERED = "/var/lib/freehold/replicas.json"
+AGENT, RELEASES = "/etc/freehold/replicas.json", "/etc/freehold/releases.json"
+HEALTH_SECONDS = 5
 OWN_VALKEYS = "/etc/valkey/own/*.server.conf"
 SERVICES, QUADLETS = "/etc/freehold/services", "/etc/containers/systemd/freehold"
 UNIT_FILES, CGROUPS = "/etc/systemd/system", "/sys/fs/cgroup"
@@ -352,6 +357,63 @@ def services(listing: Listing) -> dict[str, dict[str, Any]]:
     return found
 
 
+def _get(address: str, port: int, path: str, name: str) -> tuple[int, str]:
+    """Return the status and the text of an answer. Without one, the status is 0."""
+    try:
+        with contextlib.closing(http.client.HTTPConnection(address, port, timeout=HEALTH_SECONDS)) as line:
+            line.request("GET", path, headers={"Host": name})
+            answer = line.getresponse()
+            return answer.status, answer.read(2**22).decode(errors="replace")
+    except (OSError, http.client.HTTPException) as error:
+        return 0, str(error)
+
+
+def _passes(entry: dict[str, Any], replica: str) -> bool:
+    """Return whether a replica passes its `health`, by the rule of a deploy."""
+    is_standard = entry.get("is_standard")
+    name = f"localhost:{entry['port']}" if is_standard else entry["name"]
+    code, _ = _get(f"{entry['network']}.{10 + int(replica)}", entry["port"], entry["health"], name)
+    return 200 <= code < 400 if is_standard else code == 200
+
+
+def _taking_requests(path: str) -> set[tuple[str, str]]:
+    """Return backend and name of each server that the host proxy sends requests to."""
+    with socket.socket(socket.AF_UNIX) as line:
+        line.settimeout(HEALTH_SECONDS)
+        line.connect(path)
+        line.sendall(b"show stat -1 4 -1\n")
+        with line.makefile(encoding="utf-8", errors="replace") as answer:
+            return {(row["# pxname"], row["svname"]) for row in csv.DictReader(answer) if row["status"][:2] == "UP"}
+
+
+def checks(listing: Listing, only: str = "") -> dict[str, dict[str, Any]]:
+    """Return for each service its `failed_schedules`, and its replicas here: `ready` ones, and `wanted` by a policy."""
+    with open(AGENT, encoding="utf-8") as file, open(RELEASES, encoding="utf-8") as other:
+        port, known = int(json.load(file)["port"]), json.load(other)
+    code, text = _get("127.0.0.1", port, "/metrics", "localhost")
+    if code != 200:
+        raise RuntimeError(f"freehold-replicas: {code or text}")
+    up = _taking_requests(known["socket"])
+    running = " ".join(line["unit"] for line in listing() if line["sub"] == "running")
+
+    def check(name: str) -> dict[str, Any]:
+        entry = known["services"][name]["service"]
+        ready = re.findall(rf"(?<!\S)svc-{name}@(\d)\.service", running)
+        if entry["kind"] == "web":
+            ready = [one for one in ready if (f"service-{name}", f"r{one}") in up]
+        elif entry["health"]:
+            ready = [one for one in ready if _passes(entry, one)]
+        return {
+            "ready": len(ready),
+            "wanted": sum(map(int, re.findall(rf'freehold_replicas_wanted{{service="{name}"}} (\d+)', text))),
+            "failed_schedules": re.findall(rf'freehold_schedule_failed{{service="{name}",schedule="(.*?)"}} 1', text),
+        }
+
+    names = [name for name in known["services"] if only in ("", name)]
+    with ThreadPoolExecutor(QUESTIONS_AT_ONCE) as pool:
+        return dict(zip(names, pool.map(check, names), strict=True))
+
+
 def status(shown: str, etcd_port: str, broker: str = "", vip: str = "") -> dict[str, Any]:
     """Return the state of this host and its clusters.
 
@@ -367,6 +429,7 @@ def status(shown: str, etcd_port: str, broker: str = "", vip: str = "") -> dict[
         listing = pool.submit(list_units).result
         answers: dict[str, Any] = {
             "services": ask(services, listing),
+            "checks": ask(checks, listing),
             "units": ask(units, listing, started, [*packages]),
         }
         answers |= {"updates": ask(updates), "restart": ask(restart), "memory_kills": ask(memory_kills)}
@@ -450,6 +513,7 @@ def volume(name: str) -> dict[str, Any]:
 def service(name: str, *needs: str) -> dict[str, Any]:
     """Return this host's replicas of a service, and its part of the needs. Each need is KIND:NAME."""
     listed = json.loads(run("systemctl", "list-units", "--output=json", f"svc-{name}@*"))
+    checked = ThreadPoolExecutor(1).submit(tell, checks, lambda: listed, name)
     answers: dict[str, Any] = {"replicas": {re.split("[@.]", one["unit"])[1]: one["sub"] for one in listed}}
     answers["memory_kills"] = tell(memory_kills, name)
     answers["image"], answers["stopped"] = image(name), tell(stopped)
@@ -467,7 +531,7 @@ def service(name: str, *needs: str) -> dict[str, Any]:
     for path in glob.glob(OWN_VALKEYS.replace("*", named["valkey"])) if "valkey" in named else []:
         with open(SPREAD, encoding="utf-8") as file:
             answers["valkey"] = tell(own_valkey, path, json.load(file))
-    return answers
+    return answers | {"checks": checked.result()}
 
 
 def main(what: str, *arguments: str) -> None:

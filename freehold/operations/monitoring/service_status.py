@@ -90,24 +90,25 @@ def summarise(service: resolved.Service, answers: status.Answers) -> ServiceStat
         memory_kills=status.memory_kills(answers),
         problems=[f"{host}: {one['problem']}" for host, one in answers.items() if one.get("problem")],
     )
+    runs: dict[str, Any] = next(iter(_parts(answers, "schedules").values()), {})
+    running = {host: [*units.values()].count("running") for host, units in _parts(answers, "replicas").items()}
+    if running:
+        found.problems += status.service_problems(service, answers, running, runs)
     found.problems += [
         f"{host}: replica {number} is {state}"
         for host, units in found.replicas.items()
         for number, state in units.items()
         if state != "running" and found.stopped is None
     ]
-    if not found.replicas and found.stopped is None and (service.replicas or service.is_scaled):
-        found.problems.append("no replica runs")
+    if service.is_task and service.replicas and not found.replicas and found.stopped is None:
+        found.problems.append(f"{service.name} has no runner")
     found.problems += [f"its {kind} does not answer" for kind, text in found.needs.items() if not text]
     for name in service.volumes:
         _add_volume(found, name, answers)
-    runs: dict[str, Any] = next(iter(_parts(answers, "schedules").values()), {})
     for name in service.schedules:
         found.schedules[name] = _last_run(runs[name]) if name in runs else "unknown"
         if name not in runs:
             found.problems.append(f"no host reports its schedule {name}")
-        elif runs[name]["failed"]:
-            found.problems.append(f"its schedule {name} has failed")
     return found
 
 

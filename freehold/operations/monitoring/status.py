@@ -146,6 +146,13 @@ def read(inventory: str) -> Status:
     answers = _ask_status(platform)
     status = summarise(inventory, platform, answers, settings)
     status.services = {name: _service(service, answers) for name, service in services.items()}
+    own = []
+    for name, service in services.items() if list(_each(answers, "services")) else ():
+        running = {host: _of(name, answer, "services").get("running", 0) for host, answer in answers.items()}
+        own += service_problems(service, answers, running, {})
+    # After the hosts that do not answer, which may be the cause.
+    first = sum(bool(answer.get("problem")) for answer in answers.values())
+    status.problems[first:first] = own
     needed = [store for store in status.idle_stores if store not in unused]
     status.problems += problems + [f"{store} is needed, but not started. Run a converge." for store in needed]
     return status
@@ -209,6 +216,33 @@ def summarise(inventory: str, platform: resolved.Platform, answers: Answers, set
         if state not in RUNNING and not unit.startswith(tuple(f"svc-{one}@" for one in status.stopped))
     ]
     return status
+
+
+def service_problems(
+    service: resolved.Service, answers: Answers, running: Mapping[str, int], runs: Mapping[str, Any]
+) -> list[str]:
+    """Return why a service does not do its work. `running` has the number of its replicas on each host.
+
+    `runs` has the last run of each schedule, if etcd was asked. The hosts' agents know it some seconds later.
+    """
+    name = service.name
+    if name in stopped(answers):
+        return []
+    checks = {host: found for host, answer in answers.items() if (found := _of(name, answer, "checks"))}
+    known = {schedule for one in checks.values() for schedule in one["failed_schedules"]}
+    failed = [schedule for schedule, run in runs.items() if run["failed"]] if runs else sorted(known)
+    problems = [f"the schedule {schedule} of {name} has failed" for schedule in failed]
+    is_wanted = not checks or any(one["wanted"] for one in checks.values()) if service.is_scaled else service.replicas
+    # If a host's agent does not answer, its replicas are not known to fail.
+    ready = sum(checks[host]["ready"] if host in checks else count for host, count in running.items())
+    if is_wanted and not (ready or service.is_job or service.is_task):
+        problems.insert(0, f"{name} has no replica that {'passes its check' if any(running.values()) else 'runs'}")
+    return problems
+
+
+def _of(service: str, answer: Mapping[str, Any], part: str) -> dict[str, Any]:
+    """Return what a host reports of a service, or nothing."""
+    return found.get(service, {}) if isinstance(found := answer.get(part), dict) else {}
 
 
 def stopped(answers: Answers) -> list[str]:

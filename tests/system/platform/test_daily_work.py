@@ -147,8 +147,10 @@ def test_a_failed_schedule_is_retried_and_reported_until_it_works(site: Site) ->
     assert (failed.returncode, failed.stderr.count("failed with status 1")) == (1, 2), failed.stderr
     assert "timed out" in outcome(site, "run", NIGHTLY, "--schedule=hangs").stderr
     assert "hangs" not in str(site.ask_all(site.groups["app"], "sudo podman ps --all"))
-    assert "its schedule picky has failed" in outcome(site, "status", NIGHTLY).stdout
+    assert f"wrong: the schedule picky of {NIGHTLY} has failed" in outcome(site, "status", NIGHTLY).stdout
     reported("picky", "hangs")
+    overall = outcome(site, "status")
+    assert (overall.returncode, f"wrong: the schedule picky of {NIGHTLY} has failed" in overall.stdout) == (1, True)
     freehold("run", NIGHTLY, "--", *sql("CREATE TABLE mood ()"))
     freehold("run", NIGHTLY, "--schedule=picky")
     reported("hangs")
