@@ -8,6 +8,7 @@ from tempfile import TemporaryDirectory
 
 from freehold import files
 from freehold.controller import playbooks
+from freehold.controller.progress import notes
 from freehold.errors import UserError
 
 
@@ -17,8 +18,6 @@ class Broken:
 
     reasons: dict[str, str] = field(default_factory=dict)
     unprepared: set[str] = field(default_factory=set)
-    # Those that an operator has stopped.
-    stopped: set[str] = field(default_factory=set)
 
     @contextmanager
     def noted(self) -> Iterator[dict[str, str]]:
@@ -27,9 +26,14 @@ class Broken:
             yield {"service_report": str(file := Path(folder, "broken.json"))}
             if file.exists():
                 report = files.read_json(file)
-                self.reasons |= report["broken"]
                 self.unprepared.update(report["unprepared"])
-                self.stopped.update(report["stopped"])
+                # The playbook also goes on without a service that an operator has stopped. That is no failure.
+                stopped = set(report["stopped"]) - self.unprepared
+                for name, reason in report["broken"].items():
+                    if name in stopped:
+                        notes.print(reason)
+                    else:
+                        self.reasons[name] = reason
 
     def without(self, names: Container[str]) -> Broken:
         """Return the other services."""
@@ -38,13 +42,12 @@ class Broken:
     def report(self) -> None:
         """Raise UserError if a service has failed."""
         if self.reasons:
-            how = "are stopped" if self.stopped.issuperset(self.reasons) else "have failed"
-            end = f"Everything else is done, but these services {how}: {', '.join(sorted(self.reasons))}."
+            end = f"Everything else is done, but these services have failed: {', '.join(sorted(self.reasons))}."
             raise UserError("\n\n".join([*dict.fromkeys(self.reasons.values()), end]))
 
 
 def play(inventory: str, playbook: str, **variables: object) -> None:
-    """Run a playbook as a step of a longer operation. A broken service ends that, but a stopped one does not."""
+    """Run a playbook as a step of a longer operation. A broken service ends that."""
     with (broken := Broken()).noted() as report:
         playbooks.play(inventory, playbook, variables=variables | report)
-    broken.without(broken.stopped).report()
+    broken.report()

@@ -8,6 +8,7 @@ import os
 import re
 import shlex
 import shutil
+import subprocess
 import sys
 import time
 from collections.abc import Callable
@@ -20,7 +21,7 @@ from freehold import files, paths
 from freehold.controller import converged, playbooks, prerequisites, secrets
 from freehold.controller.background import ahead
 from freehold.controller.hints import hint
-from freehold.controller.progress import CommandError, Phase, console, phase
+from freehold.controller.progress import Phase, console, phase
 from freehold.controller.site_proxy import avoids_proxy, private_address
 from freehold.controller.state_folders import LAB_INVENTORY, VAGRANT_INVENTORY
 from freehold.errors import UserError
@@ -34,6 +35,8 @@ from freehold.service_data.image_names import ARCHITECTURES
 
 # A new Prometheus needs some time until it has evaluated its rules.
 HEALTHY_SECONDS = 300
+# How `status` begins this problem.
+FAILED_SCHEDULE = "the schedule "
 ARCHITECTURE = "topology_architecture"
 
 
@@ -194,31 +197,35 @@ def _deploy(run: Run, current: Phase) -> None:
 
 
 def _smoke(run: Run, current: Phase) -> None:
-    env = {**os.environ, "FREEHOLD_INVENTORY": run.inventory, paths.VARIABLE: str(paths.project())}
-    env.pop("FREEHOLD_PART", None)  # a topic of `make test-full` that runs this command selects its own tests alone
+    # These are meant for other tests: the user's own, or a topic of `make test-full` that runs this command.
+    env = {name: value for name, value in os.environ.items() if not name.startswith(("PYTEST_", "FREEHOLD_PART"))}
+    env |= {"FREEHOLD_INVENTORY": run.inventory, paths.VARIABLE: str(paths.project())}
     command = ["pytest", "--quiet", "-p", "no:cacheprovider", "tests/smoke"]
     current.run(command, run.log("smoke"), env=env, cwd=paths.SOURCES)
 
 
+def _problems(inventory: str) -> list[str]:
+    command = [sys.executable, "-m", "freehold", "status", "--json", "--inventory", inventory]
+    done = subprocess.run(command, capture_output=True, text=True, check=False, cwd=paths.project())
+    return json.loads(done.stdout)["problems"] if done.stdout else [done.stderr.strip()]
+
+
 def _healthy(run: Run, current: Phase) -> None:
     """Wait until `freehold status` finds nothing wrong. This stands in for test orders where there is no shop."""
-    command = [sys.executable, "-m", "freehold", "status", "--inventory", run.inventory]
     until = time.monotonic() + HEALTHY_SECONDS
-    while True:
-        try:
-            current.run(command, run.log("smoke"), cwd=paths.project())
-        except CommandError:
-            if time.monotonic() > until:
-                raise
-        else:
-            return
+    # A schedule that has failed stays so until its next run.
+    while wrong := [one for one in _problems(run.inventory) if not one.startswith(FAILED_SCHEDULE)]:
+        if time.monotonic() > until:
+            raise UserError("\n".join(f"wrong: {one}" for one in wrong))
+        current.text = wrong[0]
+    current.text = ""
 
 
 def _test_site(run: Run, current: Phase) -> None:
     """Test the site as users reach it. On new servers, its name often leads to the previous site, or nowhere."""
     try:
         (_smoke if run.has_shop else _healthy)(run, current)
-    except CommandError as error:
+    except UserError as error:
         doubt = site_name.doubt(playbooks.variables(run.inventory, "edge", *site_name.VARIABLES))
         if not doubt:
             raise
@@ -269,12 +276,11 @@ def up(inventory: str, *, recover: bool = False, as_of: int = 0) -> None:
     if run.deploys_shop:
         run.phase("deploy", _deploy)
     converge.deploy_changed(inventory, run.deploys, run.broken, checksum)
-    run.broken.without(run.broken.stopped).report()
+    run.broken.report()
     run.phase("smoke", _test_site)
     seconds = round(time.time() - started, 1)
     _report(run, seconds)
     _print_summary(run, seconds)
-    run.broken.report()
 
 
 def _report(run: Run, seconds: float) -> None:

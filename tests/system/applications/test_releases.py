@@ -193,7 +193,7 @@ def test_a_stopped_project_stays_stopped_until_it_is_started(hello: Project) -> 
     assert playbooks(run("stop", "hello")) == set()
     # As after a reboot.
     site.ask_all(site.groups["app"], "sudo systemctl start svc-hello-pool@1")
-    assert "these services are stopped: hello-pool, hello-web." in run("converge", status=1)
+    assert "hello-web is stopped. To start it" in run("converge")
     with hello.browser() as client:
         assert (client.get("/pool").status_code, containers(site, "hello")) == (503, set())
     assert re.search(r"(?m)^hello-web .* stopped", run("status"))
