@@ -3,13 +3,16 @@
 A long command shows its phases with their time, a bar where there is a count, plain lines without a terminal.
 """
 
+import shutil
 import subprocess
 import threading
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
+from datetime import UTC, datetime
 from pathlib import Path
+from typing import TextIO
 
 from rich.console import Console
 lazy from rich.progress import BarColumn, Progress, SpinnerColumn, TextColumn, TimeElapsedColumn
@@ -18,6 +21,8 @@ from freehold.errors import UserError
 
 HEARTBEAT_SECONDS = 15
 LINES_SHOWN_ON_FAILURE = 25
+# The logs of this many failures stay, for each name of a log.
+KEPT_FAILURES = 20
 # What a command was asked for. Users pipe it into programs and files.
 console = Console(markup=False, highlight=False, soft_wrap=True)
 if not console.is_terminal:
@@ -114,8 +119,9 @@ class Phase:
         if self._must_end:
             raise SystemExit(ENDED_STATUS)
         log.parent.mkdir(parents=True, exist_ok=True)
+        log.unlink(missing_ok=True)  # another command may still write to it
         with (
-            log.open("w") as file,
+            log.open("w+") as file,
             subprocess.Popen(
                 command,
                 stdin=subprocess.DEVNULL,
@@ -143,10 +149,24 @@ class Phase:
                 raise
             finally:
                 del _under_way[process]
-        if self._must_end:
-            raise SystemExit(ENDED_STATUS)
-        if process.returncode:
-            raise CommandError(command, process.returncode, log)
+            status = process.wait()
+            if self._must_end:
+                raise SystemExit(ENDED_STATUS)
+            if status:
+                raise CommandError(command, status, _keep(file, log))
+
+
+def _keep(written: TextIO, log: Path) -> Path:
+    """Return a copy of a failure's log that no later run replaces, and delete the oldest of such copies."""
+    (folder := log.parent / "failed").mkdir(exist_ok=True)
+    kept = folder / f"{datetime.now(UTC):%Y-%m-%dT%H%M%S.%f}_{log.name}"
+    written.seek(0)
+    with kept.open("x") as copy:
+        shutil.copyfileobj(written, copy)
+    earlier = sorted(one for one in folder.iterdir() if one.name.partition("_")[2] == log.name and one != kept)
+    for old in earlier[: 1 - KEPT_FAILURES]:
+        old.unlink(missing_ok=True)
+    return kept
 
 
 @contextmanager
