@@ -8,6 +8,7 @@ from contextlib import contextmanager
 from functools import cache
 from typing import TYPE_CHECKING, Any
 
+from ansible.errors import AnsibleError
 from ansible.executor import task_executor
 from ansible.inventory.manager import InventoryManager
 from ansible.vars import manager
@@ -22,7 +23,7 @@ if TYPE_CHECKING:
 try:
     if os.environ.get("ANSIBLE_STRATEGY") == "linear":
         raise ImportError("Mitogen is turned off")
-    from ansible_mitogen import affinity, mixins, module_finder, planner, transport_config
+    from ansible_mitogen import affinity, connection, mixins, module_finder, planner, transport_config
     from ansible_mitogen.plugins.strategy.mitogen_linear import StrategyModule as Linear
 except ImportError:
     from ansible.plugins.strategy.linear import StrategyModule as Linear
@@ -50,6 +51,19 @@ else:
         return ["/bin/sh", "-c", 'umask 022; exec "$0" "$@"', *words]
 
     transport_config.parse_python_path = _with_umask
+
+    _connect_stack = connection.Connection._connect_stack
+
+    def _connect_patiently(self: object, stack: object) -> None:
+        """Connect again after a timeout, as on a busy host. Mitogen ignores `retries` of ansible.cfg."""
+        try:
+            _connect_stack(self, stack)
+        except AnsibleError as error:
+            if "timed out" not in str(error):
+                raise
+            _connect_stack(self, stack)
+
+    connection.Connection._connect_stack = _connect_patiently
 
 leave_short_values()
 

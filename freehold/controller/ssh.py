@@ -30,6 +30,8 @@ ARGUMENTS = ("ansible_ssh_args", "ansible_ssh_common_args", "ansible_ssh_extra_a
 VARIABLES = tuple(name for names in (*OPTIONS.values(), ADDRESS, ARGUMENTS) for name in names)
 NOT_REACHED = 255  # the exit status of ssh if it cannot log in
 CONNECT_TIMEOUT = "ConnectTimeout=10"
+# What ssh prints if a host is up, but too busy to greet it in time. No command has started then.
+BUSY = "timed out during banner exchange"
 # A shared connection ends 5 minutes after its last use, and 15 s after its host has died.
 SHARING = ("ControlMaster=auto", "ControlPersist=300", "ServerAliveInterval=5", "ServerAliveCountMax=2")
 # macOS allows 104 bytes for the path of a socket, and ssh adds 17 while it creates one.
@@ -92,12 +94,20 @@ def ask(
     After `seconds`, the host counts as not reached. Without them, only the connection has a time limit.
     """
     words = command(log_in if seconds else with_options(log_in, forced=[CONNECT_TIMEOUT]), remote)
-    try:
-        return subprocess.run(
-            words, input=stdin, capture_output=True, text=True, errors="replace", check=False, timeout=seconds
-        )
-    except subprocess.TimeoutExpired:
-        return subprocess.CompletedProcess(words, NOT_REACHED, "", f"no answer within {seconds:g} s")
+
+    def attempt() -> subprocess.CompletedProcess[str]:
+        try:
+            return subprocess.run(
+                words, input=stdin, capture_output=True, text=True, errors="replace", check=False, timeout=seconds
+            )
+        except subprocess.TimeoutExpired:
+            return subprocess.CompletedProcess(words, NOT_REACHED, "", f"no answer within {seconds:g} s")
+
+    return attempt() if _is_busy(done := attempt()) else done
+
+
+def _is_busy(done: subprocess.CompletedProcess[str]) -> bool:
+    return done.returncode == NOT_REACHED and BUSY in done.stderr
 
 
 def ask_all(
@@ -110,13 +120,22 @@ def ask_all(
 
 
 def ask_any(
-    log_ins: Mapping[str, Sequence[str]], remote: str, *, grace: float = 0
+    log_ins: Mapping[str, Sequence[str]], remote: str, stdin: str = "", *, grace: float = 0
 ) -> dict[str, subprocess.CompletedProcess[str]]:
-    """Run a line of shell that only reads on all these hosts, and return the results that arrive in time.
+    """Run a line of shell that may be interrupted on all these hosts, and return the results that arrive in time.
 
     After the first success, the other hosts have `grace` seconds. So a dead host does not delay the command.
     """
-    pipes: dict[str, Any] = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
+    results = _ask_any(log_ins, remote, stdin, grace)
+    if all(one.returncode for one in results.values()):
+        results |= _ask_any({host: log_ins[host] for host in results if _is_busy(results[host])}, remote, stdin, grace)
+    return results
+
+
+def _ask_any(
+    log_ins: Mapping[str, Sequence[str]], remote: str, stdin: str, grace: float
+) -> dict[str, subprocess.CompletedProcess[str]]:
+    pipes: dict[str, Any] = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
     running = {
         host: subprocess.Popen(command(log_in, remote), text=True, errors="replace", **pipes)
         for host, log_in in log_ins.items()
@@ -125,7 +144,7 @@ def ask_any(
     ended: SimpleQueue[tuple[str, tuple[str, str]]] = SimpleQueue()
     for host in running:
         # Nothing waits for these threads: a shared connection to a dead host keeps the pipes open.
-        Thread(target=lambda name: ended.put((name, running[name].communicate())), args=(host,), daemon=True).start()
+        Thread(target=lambda one: ended.put((one, running[one].communicate(stdin))), args=(host,), daemon=True).start()
     until = None
     try:
         with suppress(Empty):

@@ -111,6 +111,20 @@ def test_a_host_that_does_not_answer_is_named(tmp_path: Path) -> None:
         )
 
 
+def test_a_connection_that_times_out_once_is_tried_again(tmp_path: Path) -> None:
+    """The ssh of this test first hangs, and then runs its command on this machine."""
+    program = tmp_path / "ssh"
+    program.write_text(
+        '#!/bin/sh\nmkdir "$0.tried" 2>/dev/null && exec sleep 60\n'
+        'while [ "$1" != here ]; do shift; done; shift; exec sh -c "$*"\n',
+        encoding="utf-8",
+    )
+    program.chmod(0o755)
+    login = {"ansible_ssh_executable": str(program), "ansible_ssh_timeout": 5, "ansible_timeout": 5}
+    recap = play(tmp_path, Phase("site"), connection="ssh", vars=login, tasks=[{"name": "Ask", "ping": {}}])
+    assert recap["here"].ok == 1
+
+
 def test_a_warning_of_preflight_is_shown_once(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     task = {"freehold.platform.preflight": {"rules": [], "warnings": [{"that": "false", "msg": "Little memory"}]}}
     play(tmp_path, Phase("validate"), tasks=[task, dict(task)])

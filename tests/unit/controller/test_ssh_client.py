@@ -55,6 +55,19 @@ def test_ask_sends_input_and_returns_status_and_output(program: str) -> None:
     assert (done.returncode, done.stdout) == (3, "hello")
 
 
+def test_a_busy_host_is_asked_again_and_a_dead_one_is_not(tmp_path: Path) -> None:
+    def attempts(reason: str, ask) -> tuple[int, int]:
+        (count := tmp_path / "count").write_text("", encoding="utf-8")
+        script = f'echo >>"$0"; [ "$(wc -l <"$0")" -gt 1 ] || {{ echo {reason} >&2; exit 255; }}'
+        (program := tmp_path / "ssh").write_text(f"#!/bin/sh\nexec sh -c '{script}' {count}\n", encoding="utf-8")
+        program.chmod(0o755)
+        return ask([str(program), "node1"]).returncode, len(count.read_text(encoding="utf-8"))
+
+    for ask in (lambda one: ssh.ask(one, "true"), lambda one: ssh.ask_any({"node1": one}, "true")["node1"]):
+        assert attempts("Connection timed out during banner exchange", ask) == (0, 2)
+        assert attempts("connect to host node1 port 22: Connection timed out", ask) == (ssh.NOT_REACHED, 1)
+
+
 def test_a_host_that_is_too_slow_is_not_reached(program: str) -> None:
     assert ssh.ask([program, "slow"], "true", seconds=0.2).returncode == ssh.NOT_REACHED
 
