@@ -12,7 +12,8 @@ from freehold.commands import application, project_defaults
 from freehold.commands.parameters import Argument, Described, OneOf, Option, SomeOf
 from freehold.controller.hints import MAKE
 from freehold.controller.progress import notes
-from freehold.errors import WrongValueError
+from freehold.errors import UserError, WrongValueError
+lazy from freehold.controller import inventory_files
 
 # The headings of `--help`.
 START, OPERATE, MAINTAIN, BACKUPS, DEVELOP = PANELS = ("Start", "Operate", "Maintain", "Backups", "Develop")
@@ -84,14 +85,20 @@ class Command(RichCommand):
         """Run the command in the folder that it works on. A wrong value is reported with the name of its parameter."""
         if inventory := ctx.params.get("inventory"):
             project_defaults.find_vault_password(inventory)
-        application.before(ctx)
-        if self.works_on:
-            os.chdir(paths.project() if self.works_on == "project" else paths.HOME)
         try:
+            application.before(ctx)
+            if self.works_on:
+                os.chdir(paths.project() if self.works_on == "project" else paths.HOME)
             return super().invoke(ctx)
         except WrongValueError as error:
             parameter = next(one for one in self.params if one.name == error.parameter)
             raise click.BadParameter(str(error), ctx, parameter) from None
+        except Exception as error:
+            # Of the many readers of an inventory, few name the place of an error.
+            folder = inventory and self.works_on == "project" and paths.inventory(inventory)
+            if folder and (found := inventory_files.yaml_error(folder, decrypt="YAML" in str(error))):
+                raise UserError(found) from None
+            raise
 
 
 class Panel(list[Command]):
