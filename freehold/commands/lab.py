@@ -3,6 +3,9 @@
 They are not in the package `freehold.lab`, because `--help` and completion would then load all of it.
 """
 
+import time
+from datetime import UTC, datetime, timedelta
+
 import rich_click as click
 
 from freehold.commands.command import DEVELOP, Commands
@@ -28,16 +31,30 @@ def _list() -> None:
         print(f"{host.name:10} {host.address:15} {'running' if host.running else 'dead':8} {host.image}")
 
 
-@lab.command("power-cut", params=[HOST])
-def _power_cut(host: str) -> None:
-    """Cut the power of a host."""
-    _lab().power_cut(host)
+@lab.command("power-cut", params=[Argument(["hosts"], nargs=-1, required=True, example="node1", help="Hosts to cut.")])
+def _power_cut(hosts: tuple[str, ...]) -> None:
+    """Cut the power of one host, or of several at once, and print the time of the cut."""
+    cut = _lab().power_cut(*hosts)
+    at = datetime.now(UTC) - timedelta(seconds=time.monotonic() - cut)
+    print(f"Cut the power of {', '.join(hosts)} at {at.isoformat(timespec='milliseconds')}.")
 
 
 @lab.command("power-on", params=[HOST])
 def _power_on(host: str) -> None:
     """Start a host that lost its power."""
     _lab().power_on(host)
+
+
+@lab.command("cut-off", params=[HOST])
+def _cut_off(host: str) -> None:
+    """Drop all packets of a host. It keeps running."""
+    _lab().cut_off(host)
+
+
+@lab.command("reconnect", params=[HOST])
+def _reconnect(host: str) -> None:
+    """Connect a host that was cut off."""
+    _lab().reconnect(host)
 
 
 @lab.command("stop")

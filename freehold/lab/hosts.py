@@ -1,7 +1,7 @@
 """The hosts of a lab, which are podman's containers: describe, create, start and remove them."""
 
 import json
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -9,7 +9,7 @@ from typing import Any
 from freehold.lab import cgroups, images, volumes
 from freehold.lab.cgroups import hybrid_cgroups
 from freehold.lab.debian import USER
-from freehold.lab.machine import LabError, run
+from freehold.lab.machine import URGENT, LabError, run
 from freehold.lab.podman import podman
 from freehold.lab.state import LabState
 from freehold.lab.volumes import Volume
@@ -79,6 +79,17 @@ def find(lab: LabState, name: str) -> Host | None:
     except LabError:
         return None
     return _host(json.loads(podman("container", "inspect", container))[0])
+
+
+def named(lab: LabState, names: Sequence[str]) -> list[Host]:
+    """Return these hosts with one call of podman, which runs before other work of this machine."""
+    try:
+        inspected = podman("container", "inspect", *(container_of(lab, name) for name in names), wrapper=URGENT)
+    except LabError:
+        if missing := [name for name in names if not find(lab, name)]:
+            raise LabError(f"The lab {lab.name} has no host {', '.join(missing)}.") from None
+        raise
+    return [_host(one) for one in json.loads(inspected)]
 
 
 def container_of(lab: LabState, name: str) -> str:

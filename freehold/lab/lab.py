@@ -1,14 +1,19 @@
 """A lab: create and remove it, and start, stop, disconnect and remove its hosts."""
 
+import json
+import socket
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from freehold.lab import cgroups, hosts, images, layouts, network, ssh, volumes
 from freehold.lab.hosts import Host, HostSpec
-from freehold.lab.machine import LabError, run
+from freehold.lab.machine import URGENT, LabError, run
 from freehold.lab.podman import podman
 from freehold.lab.state import LabState
+
+# Prints the time, and takes the link of each process's network down.
+LINKS_DOWN = 'date +%s.%N; for pid; do nsenter --target "$pid" --net ip link set eth0 down; done'
 
 
 class Lab(LabState):
@@ -138,19 +143,42 @@ class Lab(LabState):
         images.use(self, image)
         images.forget_old(images.GOLDEN)
 
-    def power_cut(self, name: str) -> float:
-        """Cut a host's power: first its network link, so that no other host gets a last packet, then its processes.
+    def _running(self, *names: str) -> list[Host]:
+        found = hosts.named(self, list(dict.fromkeys(names)))
+        if dead := [host.name for host in found if not host.running]:
+            raise LabError(f"{', '.join(dead)} is not running.")
+        return found
 
-        Its volumes lose what is not yet on their disks. Its root disk loses nothing.
-        Returns the time of the cut by the monotonic clock. On a busy machine, that is seconds after the call.
+    def power_cut(self, *names: str) -> float:
+        """Cut the power of hosts: first all their links, so that no host gets a last packet, then their processes.
+
+        Their volumes lose what is not yet on their disks. Their root disks lose nothing.
+        Returns the time of the cut by the monotonic clock.
         """
-        host = self.host(name)
-        if not host.running:
-            raise LabError(f"{name} is not running.")
-        cut = run("nsenter", "--target", str(host.pid), "--net", "sh", "-c", "date +%s.%N && ip link set eth0 down")
-        podman("kill", "--signal", "KILL", host.container, wrapper=volumes.losing_unsaved(self, name, host.pid))
-        ssh.hang_up(self, host.address)
+        found = self._running(*names)
+        cut = run(*URGENT, "sh", "-ec", LINKS_DOWN, "sh", *(str(host.pid) for host in found))
+
+        def kill(host: Host) -> None:
+            wrapper = [*URGENT, *volumes.losing_unsaved(self, host.name, host.pid)]
+            podman("kill", "--signal", "KILL", host.container, wrapper=wrapper)
+            ssh.hang_up(self, host.address)
+
+        with ThreadPoolExecutor(len(found)) as pool:
+            list(pool.map(kill, found))
         return float(cut) - time.time() + time.monotonic()
+
+    def cut_off(self, name: str) -> None:
+        """Drop all packets of a host, as a broken switch does. Its link stays up."""
+        self._set_port(name, "disabled")
+
+    def reconnect(self, name: str) -> None:
+        """Let the packets of a host pass again."""
+        self._set_port(name, "forwarding")
+
+    def _set_port(self, name: str, state: str) -> None:
+        inside = ("nsenter", "--target", str(self._running(name)[0].pid), "--net")
+        (link,) = json.loads(run(*URGENT, *inside, "ip", "-json", "link", "show", "eth0"))
+        run(*URGENT, "bridge", "link", "set", "dev", socket.if_indextoname(link["link_index"]), "state", state)
 
     def power_on(self, name: str, *, wait: bool = True) -> None:
         """Start a host after a power cut, with the same disks."""

@@ -7,6 +7,9 @@ from collections.abc import Mapping
 
 from freehold.errors import UserError
 
+# Before a command that must not wait for the hosts on a busy machine.
+URGENT = ("nice", "-n", "-20")
+
 
 class LabError(UserError):
     """The lab cannot do what was requested; the message tells the user why."""

@@ -1,11 +1,8 @@
 """Faults in which something stops answering, and later continues with what it knew before."""
 
-import json
-import socket
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager
 
-from freehold.lab import machine
 from freehold.lab.podman import podman
 from tests.support import faults
 from tests.support.site import Site
@@ -49,13 +46,11 @@ def link(site: Site, host: str, *others: str) -> AbstractContextManager[None]:
 @contextmanager
 def cable(site: Site, host: str) -> Iterator[None]:
     """Drop all packets of a host, as a broken switch does. Its link stays up."""
-    (inner,) = json.loads(site.ask(host, "ip -json link show eth0"))
-    state = ("bridge", "link", "set", "dev", socket.if_indextoname(inner["link_index"]), "state")
-    machine.run(*state, "disabled")
+    site.lab.cut_off(host)
     try:
         yield
     finally:
-        machine.run(*state, "forwarding")
+        site.lab.reconnect(host)
 
 
 @contextmanager

@@ -106,6 +106,17 @@ def test_a_host_comes_back_from_a_power_cut_as_it_was(lab: Lab, host: HostSpec) 
     assert lab.up(host) is False
 
 
+def test_a_host_that_is_cut_off_keeps_running(lab: Lab, host: HostSpec) -> None:
+    lab.cut_off(host.name)
+    try:
+        with pytest.raises(OSError, match=r"timed out|No route"):
+            socket.create_connection((host.address, 22), 2)
+        assert lab.host(host.name).running
+    finally:
+        lab.reconnect(host.name)
+    assert lab.ssh(host.address, "echo back") == "back\n"
+
+
 def test_a_power_cut_loses_writes_without_fsync(lab: Lab, host: HostSpec) -> None:
     """Otherwise a store that saves nothing would pass every test. The overlay is what a container has."""
     mount = "mkdir a b c && mount -t overlay -o lowerdir=a,upperdir=b,workdir=c overlay /mnt"

@@ -24,8 +24,7 @@ pytestmark = pytest.mark.slow("five minutes", "blackouts")
 
 def cut_all(site: Site) -> None:
     """Cut the power of all hosts."""
-    with ThreadPoolExecutor() as pool:
-        list(pool.map(site.lab.power_cut, site.addresses))
+    site.lab.power_cut(*site.addresses)
 
 
 def start_all(site: Site) -> None:

@@ -76,7 +76,8 @@ def test_lines_of_the_first_release_mean_the_same(line: str) -> None:
 @pytest.mark.parametrize(
     ("line", "meaning"),
     [
-        ("power-cut data1", {"host": "data1"}),
+        ("power-cut data1 data2", {"hosts": ("data1", "data2")}),
+        ("cut-off data1", {"host": "data1"}),
         ("ssh data1 ls --all /", {"host": "data1", "words": ("ls", "--all", "/")}),
     ],
 )
