@@ -13,6 +13,7 @@
 # hosts, or is slower, it returns to the previous image and the deploy ends (docs/reference/services.md).
 - name: Wait for other operators
   import_playbook: turn.yml
+  vars: {__turn_applies: true}
 
 - name: Check the arguments
   hosts: all

@@ -3,6 +3,7 @@
 # others.
 - name: Wait for other operators
   import_playbook: turn.yml
+  vars: {__turn_applies: true}
 
 - name: Apply the deploy keys
   hosts: all

@@ -4,6 +4,7 @@
 # `kinds`, such as [postgres, volume], limits it to these.
 - name: Wait for other operators
   import_playbook: turn.yml
+  vars: {__turn_applies: true}
 
 - name: Delete the data of a service
   hosts: [postgres, valkey, rabbitmq, identity, app]

@@ -6,6 +6,7 @@
 # `freehold recover` sets `recover`, so that empty hosts get their data from the off-site storage of the backups.
 - name: Wait for other operators
   import_playbook: turn.yml
+  vars: {__turn_applies: true}
 
 - name: Prepare every host
   hosts: all

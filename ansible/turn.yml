@@ -1,6 +1,7 @@
 ---
 # For the playbooks that change hosts: waits until no other controller does, and takes over what that one left.
 # `new_authority=true` continues although the hosts' certificate authority is lost (docs/how-to/second-operator.md).
+# With `__turn_applies`, an inventory that is behind the hosts is refused, unless `apply_outdated=true`.
 - name: Wait for other operators
   hosts: all
   strategy: freehold.platform.freehold
@@ -17,6 +18,8 @@
         earlier_passphrases: "{{ backup_passphrases_previous | default([]) }}"
         ca_file: "{{ topology_ca_file | default(topology_pki_dir | default('/etc/freehold/pki') ~ '/ca.crt') }}"
         new_authority: "{{ new_authority | default(false) }}"
+        applies: "{{ inventory_dir | default('', true) if __turn_applies | default(false) else '' }}"
+        overwrite: "{{ apply_outdated | default(false) | bool or recover | default(false) | bool }}"
       when: not ansible_check_mode and topology_state_dir | default('') | length > 0
       run_once: true  # noqa: run-once[task]
 

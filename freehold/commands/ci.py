@@ -7,6 +7,7 @@ from freehold.commands.options import INVENTORY
 from freehold.commands.parameters import Argument, OneOf, Option, Text
 from freehold.model.forms import NAME_PATTERN
 lazy from freehold.compose import release
+lazy from freehold.controller import revisions
 lazy from freehold.operations.deploys import key_list
 
 COMMANDS = Panel(OPERATE)
@@ -47,6 +48,8 @@ ACTIONS = {
 )
 def _deploy_keys(inventory: str, action: str, service: str, name: str) -> None:
     """Manage the keys with which CI jobs release one application on the hosts."""
+    if action != "list":
+        revisions.Revisions.of(inventory).require_current()
     if action == "add":
         key_list.add(inventory, service, name)
     elif action == "revoke":

@@ -63,13 +63,24 @@ def _preflight(inventory: str) -> None:
     playbooks.play(inventory, "preflight")
 
 
-@COMMANDS.command("converge", params=[INVENTORY])
-def _converge(inventory: str) -> None:
+@COMMANDS.command(
+    "converge",
+    params=[
+        Option(
+            ["--overwrite"],
+            is_flag=True,
+            is_usual=False,
+            help="Apply an inventory that is behind the hosts, and undo what others have applied.",
+        ),
+        INVENTORY,
+    ],
+)
+def _converge(inventory: str, overwrite: bool) -> None:
     """Apply the inventory to all hosts.
 
     Runs the playbooks validate.yml and site.yml, and deploy.yml for each service whose tag you have changed.
     """
-    converge.converge(inventory)
+    converge.converge(inventory, overwrite=overwrite)
 
 
 @COMMANDS.command("down", params=[INVENTORY])

@@ -7,7 +7,7 @@ from freehold.commands.options import DOWNTIME, INVENTORY
 from freehold.commands.parameters import Argument, Number, OneOf, Option
 from freehold.controller.progress import notes
 from freehold.errors import WrongValueError
-lazy from freehold.controller import secrets
+lazy from freehold.controller import revisions, secrets
 lazy from freehold.operations.security import rotation
 lazy from freehold.operations.services import service_secrets
 
@@ -86,12 +86,16 @@ def _secrets(
     if action == "list":
         service_secrets.show_all(inventory, service)
     elif action == "rotate" and not (service or name or later):
+        revisions.Revisions.of(inventory).require_current()
         rotation.rotate(inventory, confirm, downtime=downtime)
     elif action:
         if not (service and name):
             raise WrongValueError(
                 "name" if service else "service", f"is missing: {action} needs a service and a secret"
             )
+        if action != "show" and not later:
+            # Before the vault changes, because Git cannot merge an encrypted file.
+            revisions.Revisions.of(inventory).require_current()
         getattr(service_secrets.Named(inventory, service, name, version or 0, later), action)()
     elif file := secrets.file(inventory):
         made = secrets.generate(file)

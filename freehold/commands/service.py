@@ -13,7 +13,7 @@ from freehold.errors import WrongValueError
 from freehold.model import images
 from freehold.model.forms import NAME_PATTERN
 lazy from freehold.compose import deploy, removal
-lazy from freehold.controller import playbooks
+lazy from freehold.controller import playbooks, revisions
 lazy from freehold.operations.deploys import daily, deploy_keys, history
 lazy from freehold.operations.services import buckets, databases, remote, service_removal
 
@@ -267,6 +267,7 @@ def _remove(inventory: str, service: str, project: bool, delete_data: bool, conf
 
     Its data stays, unless you ask to delete it.
     """
+    revisions.Revisions.of(inventory).require_current()
     remove = removal.remove if project else service_removal.remove
     remove(inventory, service, delete_data=delete_data, confirm=confirm)
 

@@ -7,10 +7,11 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
+from freehold import paths
 from freehold.compose import record, validation
 from freehold.compose.inventory import Inventory
 from freehold.compose.plan import Plan
-from freehold.controller import converged, playbooks
+from freehold.controller import converged, playbooks, revisions
 from freehold.controller.hints import hint
 from freehold.controller.progress import CommandError, notes
 from freehold.errors import UserError
@@ -21,20 +22,19 @@ from freehold.operations.deploys.broken import Broken
 from freehold.operations.services import service_secrets
 from freehold.service_data import secret_versions
 
-IMAGE = frozenset({"image", "archive"})
 Entries = Sequence[Mapping[str, Any]]
 Secrets = Mapping[str, Mapping[str, str]]
 
 
-def _without(entries: Entries, keys: frozenset[str]) -> dict[str, Any]:
-    kept = {one["name"]: {key: value for key, value in one.items() if key not in keys} for one in entries}
+def _without_images(entries: Entries) -> dict[str, Any]:
+    kept = {one["name"]: {key: value for key, value in one.items() if key != "image"} for one in entries}
     return dict(json.loads(json.dumps(kept)))
 
 
 def checksum(entries: Entries, secrets: Secrets) -> str:
     """Return a checksum of all that a project's services have besides their images."""
     own = {one["name"]: dict(secrets.get(one["name"], {})) for one in entries}
-    return hashlib.sha256(json.dumps([_without(entries, IMAGE), own], sort_keys=True).encode()).hexdigest()
+    return hashlib.sha256(json.dumps([_without_images(entries), own], sort_keys=True).encode()).hexdigest()
 
 
 @dataclass(frozen=True)
@@ -121,15 +121,19 @@ def run(inventory: str, change: Change, lock: Path, address: str) -> Broken:
     """
     plan, broken, found = change.plan, Broken(), releases.read(inventory)
     names, applied = [one.name for one in plan.applications], found.applied.get(plan.project, "")
-    # Hosts of an earlier release of Freehold have no record to show.
-    known = found.images if found.host else _recorded(inventory)
-    running = [name for name in names if name in known]
+    if not found.host:
+        raise releases.no_leader(inventory)
+    running = [name for name in names if name in found.images]
     # The files are the same, but the hosts may lack them.
     if change.is_only_images and applied != change.before:
         playbooks.play(inventory, "validate")
     with locked(lock):
-        is_converged = bool(found.host) and converged.checksum(inventory) == converged.last(inventory)
-        parts, earlier = change.parts(applied, is_converged=is_converged), _write(inventory, change)
+        parts = change.parts(applied, is_converged=converged.checksum(inventory) == converged.last(inventory))
+        # New images alone apply nothing else of the inventory, so a CI job can release them from an old clone.
+        on_hosts, before = revisions.Revisions.of(inventory), revisions.checksums(paths.inventory(inventory))
+        if is_current := parts is not None or not on_hosts.lacking():
+            on_hosts.require_current()
+        earlier = _write(inventory, change)
         site = None if parts is None else Run(inventory, names, parts, converged.checksum(inventory))
     try:
         if site:
@@ -140,18 +144,20 @@ def run(inventory: str, change: Change, lock: Path, address: str) -> Broken:
         releases.release(inventory, _wish(change, running), host="" if site else found.host, address=address)
     except (releases.RefusedError, CommandError) as error:
         if site:  # the way back takes a while
-            notes.print(f"{error}\n")
+            notes.print(f"{error}\n\nUndoing the deploy of {plan.project}: the hosts get the previous inventory again.")
         with locked(lock):
             _undo(inventory, change, earlier, site)
+            if site:
+                # The files were written again, but nobody needs to commit or pull that.
+                revisions.Revisions.of(inventory).note(before)
         reason = "See the reason above." if site else f"\n{error}"
         raise UserError(f"{plan.project} was not deployed, and the inventory is as before. {reason}") from None
+    if is_current and not site:
+        with locked(lock):
+            if not (on_hosts := revisions.Revisions.of(inventory)).lacking():
+                on_hosts.note_file(record.file_of(inventory))
     # The release has seen them run.
     return broken.without(names)
-
-
-def _recorded(inventory: str) -> Mapping[str, str]:
-    answers = playbooks.answers(inventory, "app", "history").values()
-    return next((answer["images"] for answer in answers if "images" in answer), {})
 
 
 def _wish(change: Change, running: Sequence[str]) -> dict[str, Any]:

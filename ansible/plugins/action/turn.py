@@ -19,7 +19,9 @@ from ansible_collections.freehold.platform.plugins.plugin_utils.ssh_log_in impor
 
 from ansible import context
 from freehold import paths
+from freehold.controller import ssh
 from freehold.controller.cluster_lock import LockRequest
+from freehold.controller.revisions import BehindError, Revisions
 
 DOCUMENTATION = r"""
 module: turn
@@ -30,6 +32,7 @@ description:
   - Updates the certificate authority and the records of added hosts and of services' numbers in C(folder) from the
     hosts' encrypted copy, and gives the hosts each later change. Read the inventory again afterwards.
   - Fails if the hosts trust only authorities that C(folder) lacks, or if none of the passphrases opens their copy.
+  - Fails if the inventory in C(applies) lacks what another controller has applied. Otherwise the hosts record it.
 options:
   hosts: {description: Hosts that keep the lock and the copy., type: list, elements: str, required: true}
   folder: {description: The state folder., type: path, required: true}
@@ -37,6 +40,8 @@ options:
   earlier_passphrases: {description: Those before a rotation., type: list, elements: str, default: [], no_log: true}
   ca_file: {description: File with the authorities that a host trusts., type: str, required: true}
   new_authority: {description: Whether to continue without the hosts' authority., type: bool, default: false}
+  applies: {description: Folder of the inventory if the playbook applies it., type: str, default: ""}
+  overwrite: {description: Whether to apply an inventory that is behind the hosts., type: bool, default: false}
 """
 
 
@@ -63,6 +68,16 @@ class ActionModule(ControllerAction):
         taken = _start(request)
         if taken:
             announce(f"Updated from the hosts: {', '.join(taken)}")
+        if arguments["applies"]:
+            log_ins = {host: ssh.shared(one) for host, one in request.log_ins.items()}
+            revisions = Revisions(Path(arguments["applies"]), Path(request.folder), log_ins)
+            try:
+                if not arguments["overwrite"]:
+                    revisions.require_current()
+            except BehindError as error:
+                raise AnsibleActionFail(str(error)) from None
+            # Before the work, because a run that fails has applied a part.
+            revisions.note()
         return {"changed": False, "taken": taken}
 
 

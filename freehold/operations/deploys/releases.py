@@ -55,6 +55,14 @@ def read(inventory: str) -> Record:
     return next((Record(host, **json.loads(line)) for host, line in found), Record())
 
 
+def no_leader(inventory: str) -> RefusedError:
+    """Return the error for a record without a host."""
+    return RefusedError(
+        f"No app host can lead a release. Check `{hint('status', inventory=inventory)}`, and after an upgrade run "
+        f"`{hint('converge', inventory=inventory)}`."
+    )
+
+
 def release(inventory: str, wish: Mapping[str, Any], *, host: str = "", address: str = "") -> None:
     """Release what a Wish of freehold_agent/releases/leader.py says. `address` is where users reach it.
 
@@ -65,10 +73,7 @@ def release(inventory: str, wish: Mapping[str, Any], *, host: str = "", address:
     platform = resolved.platform(inventory)
     await_playbooks(platform.log_ins("etcd"), ssh.as_root("sh", "-c", TURN))
     if not (host := host or read(inventory).host):
-        raise RefusedError(
-            f"No app host can lead a release. Check `{hint('status', inventory=inventory)}`, and after an upgrade run "
-            f"`{hint('converge', inventory=inventory)}`."
-        )
+        raise no_leader(inventory)
     by = os.environ.get("FREEHOLD_OPERATOR") or audit.operator()
 
     def reconnect() -> None:

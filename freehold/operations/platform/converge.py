@@ -13,12 +13,12 @@ def validate(inventory: str) -> None:
     playbooks.play(inventory, "validate")
 
 
-def converge(inventory: str) -> None:
-    """Apply the inventory, and deploy the images that have changed in it."""
-    apply(inventory).report()
+def converge(inventory: str, *, overwrite: bool = False) -> None:
+    """Apply the inventory, and deploy the images that have changed in it. `overwrite` accepts an outdated one."""
+    apply(inventory, overwrite=overwrite).report()
 
 
-def apply(inventory: str) -> Broken:
+def apply(inventory: str, *, overwrite: bool = False) -> Broken:
     """Converge, and return the broken services to a command that has more to do."""
     checksum = converged.checksum(inventory)
     playbooks.play(inventory, "validate")
@@ -26,7 +26,9 @@ def apply(inventory: str) -> Broken:
     deploys, broken = changed_images.due(inventory), Broken()
     waiting = [name for deploy in deploys for name in deploy.services]
     with broken.noted() as variables:
-        playbooks.play(inventory, "site", variables={"service_deploying": waiting, **variables})
+        playbooks.play(
+            inventory, "site", variables={"service_deploying": waiting, "apply_outdated": overwrite, **variables}
+        )
     deploy_changed(inventory, deploys, broken, checksum)
     return broken
 

@@ -8,7 +8,8 @@ from pathlib import Path
 
 import yaml
 
-from freehold.controller import playbooks
+from freehold import paths
+from freehold.controller import playbooks, resolved, revisions
 from tests import ROOT
 from tests.support import deploys
 from tests.support.site import PATIENCE_SECONDS, Site
@@ -86,3 +87,17 @@ def test_an_outdated_vault_changes_nothing(site: Site) -> None:
     recap, _, printed = deploys.converge("-e", json.dumps(given), "--limit", site.groups["data"][0])
     assert "get the new vault" in " ".join(printed.split())
     assert not any(seen.ok for seen in recap.values())
+
+
+def test_an_inventory_that_is_behind_changes_nothing(site: Site, tmp_path: Path) -> None:
+    """A colleague has applied one more file."""
+    platform, own = resolved.platform(site.inventory), paths.inventory(site.inventory)
+    revisions.Revisions.of(site.inventory).note()
+    colleague = revisions.Revisions(own, tmp_path, platform.log_ins("etcd"))
+    colleague.note(revisions.checksums(own) | {"group_vars/all/new.yml": "1"})
+    try:
+        recap, _, printed = deploys.converge()
+        assert "it lacks changes in group_vars/all/new.yml." in " ".join(printed.split())
+        assert not any(seen.ok for seen in recap.values())
+    finally:
+        revisions.Revisions.of(site.inventory).note()

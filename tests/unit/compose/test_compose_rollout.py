@@ -21,7 +21,7 @@ NETWORK = EDGE | {"firewall"}
 def change(entry, secrets, keyed=()):
     web = SimpleNamespace(name=entry["name"], entry=entry, secrets=secrets)
     known = Inventory({}, secrets=STORED, secrets_from_files={"a-web": ["KEY"]}, keyed=keyed)
-    return Change(Plan("a", [], [WEB | {"archive": "of 0.1.0"}], [web]), known)
+    return Change(Plan("a", [], [WEB], [web]), known)
 
 
 @pytest.mark.parametrize(
