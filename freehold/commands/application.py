@@ -8,13 +8,13 @@ from typing import Any
 import rich_click as click
 
 from freehold import paths
-from freehold.commands.parameters import Argument
+from freehold.commands.parameters import Argument, Option
 from freehold.controller import links
 from freehold.controller.progress import notes
-lazy from freehold.compose import record
+lazy from freehold.compose import naming
 lazy from freehold.compose.texts import short_name
 
-LINK, INVENTORY = "freehold.link", "FREEHOLD_INVENTORY"
+LINK, CHOSEN, INVENTORY = "freehold.link", "freehold.chosen", "FREEHOLD_INVENTORY"
 
 
 class Service(Argument):
@@ -22,6 +22,13 @@ class Service(Argument):
 
     def __init__(self, **attributes: Any) -> None:  # noqa: ANN401
         super().__init__(["service"], envvar="SERVICE", **attributes)
+
+
+class ServiceOption(Option):
+    """The same as an option."""
+
+    def __init__(self, **attributes: Any) -> None:  # noqa: ANN401
+        super().__init__(["--service"], **attributes)
 
 
 def enter(context: click.Context) -> None:
@@ -39,16 +46,17 @@ def enter(context: click.Context) -> None:
 
 def before(context: click.Context) -> None:
     """Show a person which inventory the link has chosen, and replace a short name of a service by the full one."""
-    link, inventory = context.meta.get(LINK), context.params.get("inventory")
-    if not (link and inventory):
+    inventory = context.params.get("inventory")
+    if not (context.meta.get(LINK) and inventory):
         return
     if notes.is_terminal:
         notes.print(f"Using {paths.inventory(inventory)}")
-    if any(isinstance(one, Service) for one in context.command.params) and (given := context.params["service"]):
+    takes_service = any(isinstance(one, Service | ServiceOption) for one in context.command.params)
+    if takes_service and (given := context.params["service"]):
         # `logs` also takes web@1 for a replica, and web.report for a schedule.
-        start, known = re.split("[@.]", given)[0], services(inventory)
+        start, (project, known) = re.split("[@.]", given)[0], _project(context, inventory)
         for name in (given, start):
-            if (full := short_name(link.application, name)) in known and name and name not in known:
+            if (full := short_name(project, name)) in known and name and name not in known:
                 context.params["service"] = full + given.removeprefix(name)
                 return
 
@@ -56,6 +64,13 @@ def before(context: click.Context) -> None:
 def services(inventory: str) -> list[str]:
     """Return the services of the current folder's application, or none."""
     context = click.get_current_context(silent=True)
-    if not (link := context and context.meta.get(LINK)):
-        return []
-    return [entry["name"] for entry in record.read(record.file_of(inventory)).get(link.application, [])]
+    return _project(context, inventory)[1] if context and context.meta.get(LINK) else []
+
+
+def _project(context: click.Context, inventory: str) -> tuple[str, list[str]]:
+    """Return the Compose project of the linked folder and its services, and show it once."""
+    if CHOSEN not in context.meta:
+        context.meta[CHOSEN] = naming.deployed(Path(context.meta[LINK].folder), os.environ, inventory)
+        notes.print(f"Compose project: {context.meta[CHOSEN][0]}")
+    chosen: tuple[str, list[str]] = context.meta[CHOSEN]
+    return chosen

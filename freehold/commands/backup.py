@@ -4,6 +4,7 @@ from pathlib import Path
 
 import rich_click as click
 
+from freehold.commands import application
 from freehold.commands.command import BACKUPS, Panel
 from freehold.commands.options import ADDRESSES, CONFIRM, HOST_NAME, INVENTORY, JSON, USER
 from freehold.commands.parameters import Argument, OneOf, Option, Text
@@ -46,9 +47,8 @@ def _backups(inventory: str, as_json: bool) -> int:
     "restore",
     params=[
         Option(["--to"], example="2027-01-05 14:30", help="Time, by default in your zone."),
-        Option(
-            ["--service"],
-            type=Text("name", f"({NAME_PATTERN})?", "be the name of a service, such as shop"),
+        application.ServiceOption(
+            type=Text("name", r"[A-Za-z0-9][A-Za-z0-9._-]*", "be the name of a service, such as shop"),
             example="shop",
             is_usual=False,
             help="Replace only the database of this service. All others keep running.",

@@ -39,7 +39,7 @@ def _status(inventory: str, service: str, checklist: bool, versions: bool, as_js
         return go_live.show(inventory, as_json=as_json)
     if service:
         return service_status.show(inventory, service, as_json=as_json)
-    return status_page.show(inventory, as_json=as_json, versions=versions)
+    return status_page.show(inventory, as_json=as_json, versions=versions, only=application.services(inventory))
 
 
 @COMMANDS.command(

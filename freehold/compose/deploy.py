@@ -12,7 +12,7 @@ from freehold.compose import choice, document, images, origin, record, report, r
 from freehold.compose.inventory import Inventory
 from freehold.compose.plan import Plan, make
 from freehold.compose.service import Source
-from freehold.controller import engine, links, prerequisites, registries, resolved
+from freehold.controller import engine, links, prerequisites, registries, resolved, revisions
 from freehold.controller.hints import hint
 from freehold.controller.progress import notes, phase
 from freehold.errors import UserError
@@ -44,12 +44,13 @@ def run(inventory: str, places: Sequence[Path], *, domain: str = "", check: bool
     _show(inventory, plan, is_validated=not check and rollout.Change(plan, known).is_only_images)
     if check:
         return 0
+    if not rollout.Change(plan, known).is_only_images:
+        revisions.Revisions.of(inventory).require_current()
     written = sources.written(plan, files)  # now, because the user may edit them during the build
     if not yes:
         _ask(plan.questions)
     state = resolved.platform(inventory).state
-    folder = state / "compose" / plan.project
-    with locked(folder.with_name(f".{plan.project}.lock")):
+    with locked(state / f"compose/.{plan.project}.lock"):
         saved = _publish_images(inventory, plan, state)
         first, plan = plan, make(files, known, domain, {key: image.declared for key, image in saved.items()})
         if report.differs(first, plan):
@@ -60,10 +61,8 @@ def run(inventory: str, places: Sequence[Path], *, domain: str = "", check: bool
         for one in plan.applications:
             one.entry["image"] = saved[one.key].name
         address, plan.noted = _address(plan, known), sources.noted(plan, written)
-        broken = rollout.run(inventory, rollout.Change(plan, known), folder.with_name(".lock"), address)
-        for old in folder.glob("*.tar"):  # 0.1.0 kept archives
-            old.unlink()
-    _link(inventory, places[0], plan.project)
+        broken = rollout.run(inventory, rollout.Change(plan, known), state / "compose/.lock", address)
+    _link(inventory, places[0])
     print(f"Deployed {plan.project}. Commit {paths.short(file)}. Next: {hint('status', inventory=inventory)}")
     if address:
         print(address)
@@ -79,11 +78,11 @@ def _address(plan: Plan, known: Inventory) -> str:
     return f"https://{route.get('host') or known.site}{route.get('path', '/')}"
 
 
-def _link(inventory: str, place: Path, project: str) -> None:
+def _link(inventory: str, place: Path) -> None:
     """Link the folder that the user named. Nothing in its files can choose another one."""
     folder = place if place.is_dir() else place.parent
     for one in dict.fromkeys([folder, origin.folder(folder / choice.NAMES[0])]):
-        if note := links.add(one, inventory, project):
+        if note := links.add(one, inventory):
             print(note)
 
 

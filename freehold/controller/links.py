@@ -24,12 +24,11 @@ class BrokenLinkError(UserError):
 
 @dataclass(frozen=True)
 class Link:
-    """`folder` was deployed as the Compose project `application` to an inventory of the Freehold `project`."""
+    """`folder` was deployed to an inventory of the Freehold `project`."""
 
     folder: str
     project: str
     inventory: str
-    application: str
 
     @property
     def target(self) -> Path:
@@ -45,8 +44,9 @@ def file_of(folder: Path) -> Path:
 
 def _read(folder: Path) -> Link | None:
     try:
-        return Link(**found) if (found := files.read_json(file_of(folder))) else None
-    except (OSError, ValueError, TypeError) as error:
+        found = files.read_json(file_of(folder))
+        return Link(found["folder"], found["project"], found["inventory"]) if found else None
+    except (OSError, ValueError, TypeError, KeyError) as error:
         raise BrokenLinkError(f"The link of {folder} cannot be read: {error}. Delete {file_of(folder)}.") from None
 
 
@@ -72,12 +72,12 @@ def find(start: Path) -> Link | None:
     return None
 
 
-def add(folder: Path, inventory: str, application: str) -> str:
+def add(folder: Path, inventory: str) -> str:
     """Link a folder to an inventory of the current project, and return what to tell the user.
 
     A link to other servers stays, so that one deploy to production does not send all later ones there.
     """
-    new = Link(str(folder), str(paths.project()), inventory, application)
+    new = Link(str(folder), str(paths.project()), inventory)
     if folder == paths.project() or Path.home().resolve().is_relative_to(folder):
         return ""
     try:

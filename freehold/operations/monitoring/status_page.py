@@ -18,12 +18,13 @@ TIERS = ("edge", "app", "data", "ops", "volumes", "replica", "shard", "broker", 
 NO_RECEIVERS = "nobody: alertmanager_receivers is empty, see docs/how-to/alerts.md"
 
 
-def show(inventory: str, *, as_json: bool = False, versions: bool = False) -> int:
-    """Print the status of an inventory's hosts and return the exit status."""
+def show(inventory: str, *, as_json: bool = False, versions: bool = False, only: Sequence[str] = ()) -> int:
+    """Print the status of an inventory's hosts and return the exit status. `only` limits the table of services."""
     found = status.read(inventory)
     if as_json:
         print(json.dumps({"healthy": not found.problems, **asdict(found)}, indent=2))
     else:
+        found.services = {name: one for name, one in found.services.items() if name in only or not only}
         _print(found, versions=versions)
     return found.exit_status
 
