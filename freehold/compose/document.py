@@ -31,7 +31,9 @@ class Document:
     boundary: Boundary
 
 
-def read(places: Sequence[Path], shell: Mapping[str, str], inventory: Inventory) -> Document:
+def read(
+    places: Sequence[Path], shell: Mapping[str, str], inventory: Inventory, *, only_name: bool = False
+) -> Document:
     """Return the project of these files, or of one folder. The variables of `shell` override its .env."""
     chosen = None if len(places) == 1 and places[0].is_dir() else choice.named(places)
     main = chosen.files[0] if chosen else choice.main_file(places[0]) or places[0] / choice.NAMES[0]
@@ -54,6 +56,8 @@ def read(places: Sequence[Path], shell: Mapping[str, str], inventory: Inventory)
         project = _project(files := chosen.files, main, parser)
     chosen.compare(project, inventory)
     parser.project = boundary.project = project
+    if only_name:
+        return Document(project, {}, chosen, source, parser, boundary)
     references, content = References(parser, boundary), {}
     for file in () if boundary.has_refused else files:
         references.follow(file, parser.folder)

@@ -13,7 +13,14 @@
 
 - name: Name the services that are broken
   ansible.builtin.fail:
-    msg: >-
-      Everything else is done, but these services do not run: {{ __service_broken | sort | join(', ') }}.{{
-      '\n\n' ~ __service_broken.values() | join('\n\n') }}
-  when: service_report | length == 0
+    msg: |-
+      Everything else is done, but these services do not run: {{ __service_failures | join(', ') }}.
+      {% for name in __service_failures %}
+
+      {{ __service_broken[name] }}
+      {% endfor %}
+  when: service_report | length == 0 and __service_failures | length > 0
+  vars:
+    # A service that an operator has stopped is no failure.
+    __service_failures: >-
+      {{ __service_broken | difference(__service_recorded.stopped | difference(__service_unprepared)) | sort }}
