@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import socket
 import subprocess
 import sys
@@ -12,11 +13,13 @@ from typing import Any
 
 import pytest
 
+from freehold import paths
 from freehold.controller import prerequisites
 from freehold.controller.progress import Phase
-from freehold_agent.etcd import Etcd, RefusedError, UnreachableError
+from freehold.model.services import NUMBERS
+from freehold_agent.etcd import Etcd, RefusedError, UnreachableError, key_range
 from freehold_agent.jobs.record import Runs
-from freehold_agent.services.record import ChangedMeanwhileError, Record
+from freehold_agent.services.record import PREFIX, ChangedMeanwhileError, Record
 from freehold_agent.waiting import wait_for
 from tests.support import agent
 from tests.support.certificates import certify
@@ -43,6 +46,8 @@ def connection(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Connection]
     cluster = ",".join(f"{name}=http://{peer}" for name, (_, peer) in members.items())
     found: Connection = {"ca_file": pem, "certificate": pem, "key": pem, "user": "root", "password": PASSWORD}
     found["endpoints"] = ports[::2]
+    settings = (paths.ROLES / "etcd/templates/etcd.env.j2").read_text(encoding="utf-8")
+    limits = dict(re.findall(r"(?m)^(ETCD_MAX_\w+)=(\d+)$", settings))
     with ExitStack() as stack:
         for name, (client, peer) in members.items():
             options = {"name": name, "data-dir": folder / name, "initial-cluster": cluster, "bcrypt-cost": 4}
@@ -51,7 +56,7 @@ def connection(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Connection]
             options |= dict.fromkeys(("listen-peer-urls", "initial-advertise-peer-urls"), f"http://{peer}")
             log = stack.enter_context((folder / f"{name}.log").open("wb"))
             command = [str(program), *(f"--{key}={value}" for key, value in options.items())]
-            stack.callback(stack.enter_context(subprocess.Popen(command, stderr=log)).kill)
+            stack.callback(stack.enter_context(subprocess.Popen(command, stderr=log, env=limits)).kill)
         etcd, first = Etcd(found, 30), ports[0]
         assert wait_for(lambda: all(map(etcd.is_healthy, found["endpoints"])), 60)
         assert not etcd.log_in(first, "root", PASSWORD)
@@ -112,6 +117,18 @@ def test_the_record_keeps_the_first_image_and_notices_another_decision(record: R
         record.scale("blog", 4, by="you", reason="", seen=0)
     record.note_away(["app2"])
     assert record.spread() == {"replicas": {"blog": 3}, "away": ["app2"], "stopped": []}
+
+
+def test_one_transaction_records_a_release_of_as_many_services_as_can_exist(record: Record) -> None:
+    """Their names and images are as long as they can be. Each has a lock that is compared."""
+    names = [f"{number:s>63}" for number in NUMBERS]
+    old, new = (dict.fromkeys(names, f"{'r' * 255}:{'t' * 128}@sha256:{digit * 64}") for digit in "01")
+    try:
+        for images in (old, new):
+            assert record.write_together(images, images, "me", {f"/locks/{name}": "0" for name in names})
+        assert record.images().items() >= new.items()
+    finally:
+        record.call("/v3/kv/deleterange", key_range(PREFIX))
 
 
 def test_only_one_host_gets_a_run(connection: Connection) -> None:
