@@ -93,7 +93,7 @@ tests:
     input_series:
       - {series: 'prometheus_notifications_alertmanagers_discovered{instance="ops1", job="prometheus", zone="a"}', values: '0x100'}
     alert_rule_test:
-      - eval_time: 2m
+      - eval_time: 6m
         alertname: PrometheusTellsNobody
         exp_alerts:
           - exp_labels:
@@ -105,20 +105,33 @@ tests:
               dashboard: "/d/freehold-monitoring?var-host=ops1"
               runbook: "docs/runbooks/PrometheusTellsNobody.md"
               summary: "ops1: Prometheus cannot deliver alerts to Alertmanager (value: 0)."
-  - name: "PrometheusTellsNobody: it dropped an alert in its first seconds"
+  - name: "PrometheusTellsNobody: each of two deploys reloads Prometheus, which drops an alert"
     interval: 15s
     input_series:
-      - {series: 'prometheus_notifications_dropped_total{instance="ops1", job="prometheus"}', values: '0 0 _ 1x40'}
-      - {series: 'process_start_time_seconds{instance="ops1", job="prometheus"}', values: '0 0 _ 35x40'}
+      - {series: 'prometheus_notifications_dropped_total{instance="ops1", job="prometheus"}', values: '0x40 1x7 2x40'}
+      - {series: 'process_start_time_seconds{instance="ops1", job="prometheus"}', values: '0x90'}
     alert_rule_test:
-      - {eval_time: 3m, alertname: PrometheusTellsNobody, exp_alerts: []}
-      - {eval_time: 8m, alertname: PrometheusTellsNobody, exp_alerts: []}
+      - {eval_time: 12m, alertname: PrometheusTellsNobody, exp_alerts: []}
+      - {eval_time: 15m30s, alertname: PrometheusTellsNobody, exp_alerts: []}
+  - name: "PrometheusTellsNobody: it drops the dead man's switch every minute"
+    interval: 1m
+    input_series:
+      - {series: 'prometheus_notifications_dropped_total{instance="ops1", job="prometheus"}', values: '0+1x10'}
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: PrometheusTellsNobody
+        exp_alerts:
+          - exp_labels: {instance: ops1, job: prometheus, severity: critical}
+            exp_annotations:
+              dashboard: "/d/freehold-monitoring?var-host=ops1"
+              runbook: "docs/runbooks/PrometheusTellsNobody.md"
+              summary: "ops1: Prometheus cannot deliver alerts to Alertmanager (value: 2)."
   - name: "PrometheusTellsNobody: not yet"
     interval: 15s
     input_series:
       - {series: 'prometheus_notifications_alertmanagers_discovered{instance="ops1", job="prometheus", zone="a"}', values: '2x100'}
     alert_rule_test:
-      - eval_time: 2m
+      - eval_time: 6m
         alertname: PrometheusTellsNobody
         exp_alerts: []
   - name: "AlertmanagerFailsToTell: the receiver does not answer"

@@ -27,13 +27,13 @@ groups:
             {{ $labels.instance }}: Prometheus failed to evaluate rules {{ $value | humanize }} times within 5 minutes.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-monitoring?var-host={{ $labels.instance }}"
           runbook: docs/runbooks/PrometheusRuleFails.md
-      # In its first seconds, Prometheus may drop an alert. It sends that one again.
+      # For five seconds after a start or a reload, Prometheus knows no Alertmanager and drops alerts. It sends them
+      # again a minute later, so only repeated drops are a fault.
       - alert: PrometheusTellsNobody
         expr: >-
           prometheus_notifications_alertmanagers_discovered == 0
-          or (increase(prometheus_notifications_dropped_total[5m]) > 0
-            unless on (instance) time() - process_start_time_seconds{job="prometheus"} < 360)
-        for: 30s
+          or increase(prometheus_notifications_dropped_total[2m]) > 0
+        for: 5m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }}: Prometheus cannot deliver alerts to Alertmanager (value: {{ $value }})."
