@@ -157,17 +157,18 @@ def _alerts(levels: Levels) -> Iterator[str]:
     yield "    rules:"
     for objective in levels.objectives:
         allowed = f"{_plain(objective.budget * 100)}%"  # as humanizePercentage writes it
+        own = f'{{slo="{objective.name}"}}'
         for burn in BURNS:
             limit = _plain(burn.factor(levels.days) * objective.budget)
             share = f"{{{{ $value | humanizePercentage }}}} of the {objective.missed}"
             yield f"      - alert: {objective.alert}{burn.suffix}"
             yield "        expr: >-"
-            yield f'          slo:errors:ratio_rate{burn.long}{{slo="{objective.name}"}} > {limit}'
-            yield f'          and slo:errors:ratio_rate{burn.short}{{slo="{objective.name}"}} > {limit}'
-            missed = (
-                f'avg_over_time(slo:errors:rate{SHORTEST}{{slo="{objective.name}"}}[{burn.long}]) * {burn.hours * 3600}'
-            )
+            yield f"          slo:errors:ratio_rate{burn.long}{own} > {limit}"
+            yield f"          and slo:errors:ratio_rate{burn.short}{own} > {limit}"
+            missed = f"sum_over_time(slo:errors:rate{SHORTEST}{own}[{burn.long}:1m]) * 60"
             yield f"          and {missed} >= {levels.least_missed}"
+            # The share says how much of the budget is used only if there are metrics for the whole window.
+            yield f"          and last_over_time(slo:objective:ratio{own}[1h] offset {burn.long})"
             yield f"        labels: {{severity: {burn.severity}}}"
             yield "        annotations:"
             yield "          summary: >-"

@@ -58,6 +58,7 @@ def test_it_has_its_own_alerts_and_none_of_the_shop(empty: sites.Site) -> None:
 def test_it_stays_as_it_is_and_healthy(empty: sites.Site) -> None:
     assert converge() == set()
     freehold("status")
-    assert watch.query(empty, 'ALERTS{severity="critical"}') == []
+    # Nothing has fired since the platform was created.
+    assert watch.query(empty, 'count_over_time(ALERTS{alertstate="firing", severity!="none"}[1d])') == []
     with pytest.raises(AssertionError, match="sample_shop_enabled is false"):
         freehold("token")

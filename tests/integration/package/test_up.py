@@ -60,6 +60,6 @@ def test_the_installed_package_leads_to_a_running_lab(user: User) -> None:
     """`freehold up` places test orders itself. Plain Ansible then finds nothing to change."""
     printed = user.run("freehold", "up", cwd="shop")
     assert "freehold status" in printed
-    user.run("freehold", "status", cwd="shop")
+    assert re.findall(r"alerts that fire: +[A-Z].*", user.run("freehold", "status", cwd="shop")) == []
     recap = user.run("ansible-playbook", "-i", "inventories/lab", "freehold.platform.site", cwd="shop")
     assert set(re.findall(r"changed=(\d+)", recap)) == {"0"}

@@ -136,37 +136,6 @@ tests:
       - eval_time: 3m
         alertname: HostDiskNearlyFull
         exp_alerts: []
-  - name: "HostDiskFillsSoon: half full and falling fast"
-    interval: 15s
-    input_series:
-      - series: 'node_filesystem_avail_bytes{instance="data1", job="node", mountpoint="/var/lib/postgresql", device="/dev/loop0", zone="a"}'
-        values: '400-2x100'
-      - series: 'node_filesystem_size_bytes{instance="data1", job="node", mountpoint="/var/lib/postgresql", device="/dev/loop0", zone="a"}'
-        values: '1000x100'
-    alert_rule_test:
-      - eval_time: 20m
-        alertname: HostDiskFillsSoon
-        exp_alerts:
-          - exp_labels:
-              instance: "data1"
-              mountpoint: "/var/lib/postgresql"
-              severity: "critical"
-              zone: "a"
-            exp_annotations:
-              dashboard: "/d/freehold-capacity?var-host=data1"
-              runbook: "docs/runbooks/HostDiskFillsSoon.md"
-              summary: "data1: /var/lib/postgresql will be full within 4 hours (forecast: -1.641kiB free)."
-  - name: "HostDiskFillsSoon: not yet"
-    interval: 15s
-    input_series:
-      - series: 'node_filesystem_avail_bytes{instance="data1", job="node", mountpoint="/var/lib/postgresql", device="/dev/loop0", zone="a"}'
-        values: '900-2x100'
-      - series: 'node_filesystem_size_bytes{instance="data1", job="node", mountpoint="/var/lib/postgresql", device="/dev/loop0", zone="a"}'
-        values: '1000x100'
-    alert_rule_test:
-      - eval_time: 20m
-        alertname: HostDiskFillsSoon
-        exp_alerts: []
   - name: "HostMemoryFull: more than 80 % for five minutes"
     interval: 15s
     input_series:
@@ -299,48 +268,6 @@ tests:
     alert_rule_test:
       - eval_time: 5m
         alertname: HostClockOff
-        exp_alerts: []
-  - name: "HostDiskFillsInDays: full within a day and a half"
-    interval: 15s
-    input_series:
-      - series: 'node_filesystem_avail_bytes{instance="data1", job="node", mountpoint="/", zone="a"}'
-        values: '40000-4x2000'
-      - series: 'node_filesystem_size_bytes{instance="data1", job="node", mountpoint="/", zone="a"}'
-        values: '100000x2000'
-    alert_rule_test:
-      - eval_time: 7h
-        alertname: HostDiskFillsInDays
-        exp_alerts:
-          - exp_labels:
-              instance: "data1"
-              mountpoint: "/"
-              severity: "warning"
-              zone: "a"
-            exp_annotations:
-              dashboard: "/d/freehold-capacity?var-host=data1"
-              runbook: "docs/runbooks/HostDiskFillsInDays.md"
-              summary: "data1: / will be full within 3 days (forecast: -35kiB free)."
-  - name: "HostDiskFillsInDays: not yet"
-    interval: 15s
-    input_series:
-      - series: 'node_filesystem_avail_bytes{instance="data1", job="node", mountpoint="/", zone="a"}'
-        values: '40000x2000'
-      - series: 'node_filesystem_size_bytes{instance="data1", job="node", mountpoint="/", zone="a"}'
-        values: '100000x2000'
-    alert_rule_test:
-      - eval_time: 7h
-        alertname: HostDiskFillsInDays
-        exp_alerts: []
-  - name: "HostDiskFillsInDays: a host that was installed an hour ago and now writes less"
-    interval: 15s
-    input_series:
-      - series: 'node_filesystem_avail_bytes{instance="data1", job="node", mountpoint="/", zone="a"}'
-        values: '48000-20x240 43200x240'
-      - series: 'node_filesystem_size_bytes{instance="data1", job="node", mountpoint="/", zone="a"}'
-        values: '100000x480'
-    alert_rule_test:
-      - eval_time: 2h
-        alertname: HostDiskFillsInDays
         exp_alerts: []
   - name: "HostClockUnsynchronised: chrony has no server, or does not run"
     interval: 15s

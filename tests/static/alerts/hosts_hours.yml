@@ -3,13 +3,72 @@
 rule_files: [../../../roles/prometheus/files/rules/hosts.yml]
 evaluation_interval: 5m
 tests:
+  - name: "HostDiskFillsSoon: more than half is in use, and more each minute"
+    interval: 1m
+    input_series:
+      - {series: 'node_filesystem_avail_bytes{instance="data1", mountpoint="/", zone="a"}', values: '480-2x100'}
+      - {series: 'node_filesystem_size_bytes{instance="data1", mountpoint="/", zone="a"}', values: '1000x2000'}
+    alert_rule_test:
+      - eval_time: 70m
+        alertname: HostDiskFillsSoon
+        exp_alerts:
+          - exp_labels: {instance: data1, mountpoint: /, severity: critical, zone: a}
+            exp_annotations:
+              dashboard: "/d/freehold-capacity?var-host=data1"
+              runbook: "docs/runbooks/HostDiskFillsSoon.md"
+              summary: "data1: / will be full within 4 hours (forecast: -140B free)."
+  - name: "HostDiskFillsSoon: fills as fast, but less than half is in use"
+    interval: 1m
+    input_series:
+      - {series: 'node_filesystem_avail_bytes{instance="data1", mountpoint="/", zone="a"}', values: '900-8x40 580x60'}
+      - {series: 'node_filesystem_size_bytes{instance="data1", mountpoint="/", zone="a"}', values: '1000x2000'}
+    alert_rule_test:
+      - {eval_time: 40m, alertname: HostDiskFillsSoon, exp_alerts: []}
+      - {eval_time: 70m, alertname: HostDiskFillsSoon, exp_alerts: []}
+  - name: "HostDiskFillsInDays: full within a day"
+    interval: 1m
+    input_series:
+      - {series: 'node_filesystem_avail_bytes{instance="data1", mountpoint="/", zone="a"}', values: '480-0.25x600'}
+      - {series: 'node_filesystem_size_bytes{instance="data1", mountpoint="/", zone="a"}', values: '1000x2000'}
+    alert_rule_test:
+      - eval_time: 9h
+        alertname: HostDiskFillsInDays
+        exp_alerts:
+          - exp_labels: {instance: data1, mountpoint: /, severity: warning, zone: a}
+            exp_annotations:
+              dashboard: "/d/freehold-capacity?var-host=data1"
+              runbook: "docs/runbooks/HostDiskFillsInDays.md"
+              summary: "data1: / will be full within 3 days (forecast: -735B free)."
+      - {eval_time: 9h, alertname: HostDiskFillsSoon, exp_alerts: []}
+  - name: "An upgrade takes a tenth of the disk in 20 minutes"
+    interval: 1m
+    input_series:
+      - {series: 'node_filesystem_avail_bytes{instance="data1", mountpoint="/", zone="a"}', values: '480x479 480-5x20 380x600'}
+      - {series: 'node_filesystem_size_bytes{instance="data1", mountpoint="/", zone="a"}', values: '1000x2000'}
+    alert_rule_test:
+      - {eval_time: 500m, alertname: HostDiskFillsSoon, exp_alerts: []}
+      - {eval_time: 520m, alertname: HostDiskFillsSoon, exp_alerts: []}
+      - {eval_time: 540m, alertname: HostDiskFillsSoon, exp_alerts: []}
+      - {eval_time: 10h, alertname: HostDiskFillsInDays, exp_alerts: []}
+      - {eval_time: 13h, alertname: HostDiskFillsInDays, exp_alerts: []}
+      - {eval_time: 16h, alertname: HostDiskFillsInDays, exp_alerts: []}
+  - name: "A new service takes a fifth of the memory"
+    interval: 1m
+    input_series:
+      - {series: 'host_memory_bytes{instance="data1", zone="a"}', values: '550x1499 750x1600'}
+      - {series: 'host_memory_limit_bytes{instance="data1", zone="a"}', values: '1000x3100'}
+    alert_rule_test:
+      - {eval_time: 1530m, alertname: HostMemoryFillsSoon, exp_alerts: []}
+      - {eval_time: 1560m, alertname: HostMemoryFillsSoon, exp_alerts: []}
+      - {eval_time: 37h, alertname: HostMemoryFillsInDays, exp_alerts: []}
+      - {eval_time: 51h, alertname: HostMemoryFillsInDays, exp_alerts: []}
   - name: "HostMemoryFillsSoon: more than half is in use, and more each minute"
     interval: 1m
     input_series:
       - {series: 'host_memory_bytes{instance="data1", zone="a"}', values: '500+2x200'}
       - {series: 'host_memory_limit_bytes{instance="data1", zone="a"}', values: '1000x200'}
     alert_rule_test:
-      - eval_time: 100m
+      - eval_time: 140m
         alertname: HostMemoryFillsSoon
         exp_alerts:
           - exp_labels:
@@ -19,14 +78,14 @@ tests:
             exp_annotations:
               dashboard: "/d/freehold-capacity?var-host=data1"
               runbook: "docs/runbooks/HostMemoryFillsSoon.md"
-              summary: "data1: the memory will be full within 4 hours (forecast: -180B free)."
+              summary: "data1: the memory will be full within 4 hours (forecast: -260B free)."
   - name: "HostMemoryFillsSoon: grows as fast, but less than half is in use"
     interval: 1m
     input_series:
       - {series: 'host_memory_bytes{instance="data1", zone="a"}', values: '100+2x200'}
       - {series: 'host_memory_limit_bytes{instance="data1", zone="a"}', values: '1000x200'}
     alert_rule_test:
-      - eval_time: 100m
+      - eval_time: 130m
         alertname: HostMemoryFillsSoon
         exp_alerts: []
   - name: "HostMemoryFillsSoon: a host that has just started"
@@ -53,7 +112,7 @@ tests:
       - {series: 'host_memory_bytes{instance="data1", zone="a"}', values: '60000+10x1600'}
       - {series: 'host_memory_limit_bytes{instance="data1", zone="a"}', values: '100000x1600'}
     alert_rule_test:
-      - eval_time: 1500m
+      - eval_time: 1600m
         alertname: HostMemoryFillsInDays
         exp_alerts:
           - exp_labels:
@@ -63,14 +122,14 @@ tests:
             exp_annotations:
               dashboard: "/d/freehold-capacity?var-host=data1"
               runbook: "docs/runbooks/HostMemoryFillsInDays.md"
-              summary: "data1: the memory will be full within 3 days (forecast: -17.77kiB free)."
+              summary: "data1: the memory will be full within 3 days (forecast: -18.75kiB free)."
   - name: "HostMemoryFillsInDays: the same as yesterday"
     interval: 1m
     input_series:
       - {series: 'host_memory_bytes{instance="data1", zone="a"}', values: '60000x1600'}
       - {series: 'host_memory_limit_bytes{instance="data1", zone="a"}', values: '100000x1600'}
     alert_rule_test:
-      - eval_time: 1500m
+      - eval_time: 1600m
         alertname: HostMemoryFillsInDays
         exp_alerts: []
   - name: "HostMemoryFillsInDays: a host that started half a day ago"

@@ -52,6 +52,17 @@ tests:
               dashboard: "/d/freehold-slo"
               runbook: "docs/runbooks/OrdersLatencyBurns.md"
               summary: "In the last hour, 20% of the requests took longer than 100 ms. The service level allows 1%."
+  - name: "latency: the first requests of a new platform are slow"
+    interval: 1m
+    input_series:
+      - series: 'orders_http_request_seconds_count{instance="app1", job="services", route="/v1/orders", status="202"}'
+        values: '0 20 40x10'
+      - series: 'orders_http_request_seconds_bucket{instance="app1", job="services", route="/v1/orders", status="202", le="0.1"}'
+        values: '0 10 20x10'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: OrdersLatencyBurnsFast, exp_alerts: []}
+      - {eval_time: 4m, alertname: OrdersLatencyBurnsSlow, exp_alerts: []}
+      - {eval_time: 4m, alertname: OrdersLatencyBurnsForDays, exp_alerts: []}
   - name: "latency: 10 % are bad"
     interval: 1m
     input_series:

@@ -27,14 +27,14 @@ tests:
     interval: 4m
     input_series:
       - series: 'haproxy_backend_http_responses_total{instance="edge1", job="haproxy", proxy="orders-api_2000_1", code="2xx"}'
-        values: '0+99.9x100'
+        values: '0+99.9x1090'
       - series: 'haproxy_backend_http_responses_total{instance="edge1", job="haproxy", proxy="orders-api_2000_1", code="5xx"}'
-        values: '0+0.1x100'
+        values: '0+0.1x1090'
     alert_rule_test:
       - eval_time: 368m
         alertname: OrdersAvailabilityBurnsSlow
         exp_alerts: []
-      - eval_time: 368m
+      - eval_time: 4328m
         alertname: OrdersAvailabilityBurnsForDays
         exp_alerts:
           - exp_labels:
@@ -48,11 +48,11 @@ tests:
     interval: 4m
     input_series:
       - series: 'haproxy_backend_http_responses_total{instance="edge1", job="haproxy", proxy="orders-api_2000_1", code="2xx"}'
-        values: '0+99.96x100'
+        values: '0+99.96x1090'
       - series: 'haproxy_backend_http_responses_total{instance="edge1", job="haproxy", proxy="orders-api_2000_1", code="5xx"}'
-        values: '0+0.04x100'
+        values: '0+0.04x1090'
     alert_rule_test:
-      - eval_time: 368m
+      - eval_time: 4328m
         alertname: OrdersAvailabilityBurnsForDays
         exp_alerts: []
   - name: "latency: 10 % are bad"
@@ -77,14 +77,14 @@ tests:
     interval: 4m
     input_series:
       - series: 'orders_http_request_seconds_count{instance="app1", job="services", route="/v1/orders", status="202"}'
-        values: '0+100x100'
+        values: '0+100x1090'
       - series: 'orders_http_request_seconds_bucket{instance="app1", job="services", route="/v1/orders", status="202", le="0.1"}'
-        values: '0+97x100'
+        values: '0+97x1090'
     alert_rule_test:
       - eval_time: 368m
         alertname: OrdersLatencyBurnsSlow
         exp_alerts: []
-      - eval_time: 368m
+      - eval_time: 4328m
         alertname: OrdersLatencyBurnsForDays
         exp_alerts:
           - exp_labels:
@@ -98,11 +98,11 @@ tests:
     interval: 4m
     input_series:
       - series: 'orders_http_request_seconds_count{instance="app1", job="services", route="/v1/orders", status="202"}'
-        values: '0+100x100'
+        values: '0+100x1090'
       - series: 'orders_http_request_seconds_bucket{instance="app1", job="services", route="/v1/orders", status="202", le="0.1"}'
-        values: '0+99.5x100'
+        values: '0+99.5x1090'
     alert_rule_test:
-      - eval_time: 368m
+      - eval_time: 4328m
         alertname: OrdersLatencyBurnsForDays
         exp_alerts: []
   - name: "settlement: 10 % are bad"
@@ -127,14 +127,14 @@ tests:
     interval: 4m
     input_series:
       - series: 'orders_settlement_lag_seconds_count{instance="app1", job="services"}'
-        values: '0+100x100'
+        values: '0+100x1090'
       - series: 'orders_settlement_lag_seconds_bucket{instance="app1", job="services", le="1.0"}'
-        values: '0+97x100'
+        values: '0+97x1090'
     alert_rule_test:
       - eval_time: 368m
         alertname: OrdersSettlementBurnsSlow
         exp_alerts: []
-      - eval_time: 368m
+      - eval_time: 4328m
         alertname: OrdersSettlementBurnsForDays
         exp_alerts:
           - exp_labels:
@@ -148,11 +148,11 @@ tests:
     interval: 4m
     input_series:
       - series: 'orders_settlement_lag_seconds_count{instance="app1", job="services"}'
-        values: '0+100x100'
+        values: '0+100x1090'
       - series: 'orders_settlement_lag_seconds_bucket{instance="app1", job="services", le="1.0"}'
-        values: '0+99.5x100'
+        values: '0+99.5x1090'
     alert_rule_test:
-      - eval_time: 368m
+      - eval_time: 4328m
         alertname: OrdersSettlementBurnsForDays
         exp_alerts: []
   - name: "availability: two bad days after a good one"
@@ -166,7 +166,7 @@ tests:
       - eval_time: 1440m
         alertname: OrdersAvailabilityBurnsForDays
         exp_alerts: []
-      - eval_time: 4316m
+      - eval_time: 4320m
         alertname: OrdersAvailabilityBurnsForDays
         exp_alerts:
           - exp_labels:
@@ -175,4 +175,4 @@ tests:
             exp_annotations:
               dashboard: "/d/freehold-slo"
               runbook: "docs/runbooks/OrdersAvailabilityBurns.md"
-              summary: "In the last 3 days, 0.0666% of the requests got a 5xx error. The service level allows 0.05%."
+              summary: "In the last 3 days, 0.06663% of the requests got a 5xx error. The service level allows 0.05%."

@@ -82,11 +82,13 @@ groups:
           summary: "{{ $labels.instance }}: {{ $labels.mountpoint }} is {{ $value | humanizePercentage }} full."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-capacity?var-host={{ $labels.instance }}"
           runbook: docs/runbooks/HostDiskNearlyFull.md
+      # A start, an upgrade or a deploy takes space and memory once. A forecast takes that for a trend for as long as it
+      # looks back, so each of the four alerts on forecasts waits longer than that.
       - alert: HostDiskFillsSoon
         expr: >-
           instance:filesystem_avail_in_4h:bytes < 0
           and max by (instance, zone, mountpoint) (instance:filesystem_used:ratio) > 0.5
-        for: 5m
+        for: 1h
         labels: {severity: critical}
         annotations:
           summary: >-
@@ -98,8 +100,7 @@ groups:
         expr: >-
           instance:filesystem_avail_in_3d:bytes < 0
           and max by (instance, zone, mountpoint) (instance:filesystem_used:ratio) > 0.5
-          and max by (instance, zone, mountpoint) (node_filesystem_avail_bytes offset 6h)
-        for: 30m
+        for: 8h
         labels: {severity: warning}
         annotations:
           summary: >-
@@ -115,14 +116,11 @@ groups:
           summary: "{{ $labels.instance }}: {{ $value | humanizePercentage }} of the memory is in use."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts?var-host={{ $labels.instance }}"
           runbook: docs/runbooks/HostMemoryFull.md
-      # Right after its start, a host uses more and more memory, and then no more. So the alert needs metrics for the
-      # whole time that the forecast looks back.
       - alert: HostMemoryFillsSoon
         expr: >-
           instance:memory_avail_in_4h:bytes < 0
           and max by (instance, zone) (instance:memory_used:ratio) > 0.5
-          and max by (instance, zone) (host_memory_bytes offset 1h)
-        for: 5m
+        for: 2h
         labels: {severity: critical}
         annotations:
           summary: >-
@@ -134,8 +132,7 @@ groups:
         expr: >-
           instance:memory_avail_in_3d:bytes < 0
           and max by (instance, zone) (instance:memory_used:ratio) > 0.5
-          and max by (instance, zone) (host_memory_bytes offset 1d)
-        for: 30m
+        for: 26h
         labels: {severity: warning}
         annotations:
           summary: >-
