@@ -1,34 +1,8 @@
 ---
 # Each alert fires when its condition is met, and stays quiet just below that.
-rule_files: [../../../roles/prometheus/files/rules/edge.yml]
+rule_files: [../../../roles/prometheus/files/rules/edge.yml, ../../../roles/prometheus/files/rules/services.yml]
 evaluation_interval: 15s
 tests:
-  - name: "HaproxyBackendDown: all health checks fail"
-    interval: 15s
-    input_series:
-      - series: 'haproxy_server_status{instance="edge1", job="haproxy", proxy="orders-api", server="app1", state="UP", zone="a"}'
-        values: '0x100'
-      - series: 'haproxy_server_status{instance="edge1", job="haproxy", proxy="orders-api", server="app1", state="DOWN", zone="a"}'
-        values: '1x100'
-      - series: 'haproxy_server_status{instance="edge1", job="haproxy", proxy="orders-api", server="app2", state="UP", zone="a"}'
-        values: '0x100'
-      - series: 'haproxy_server_status{instance="edge1", job="haproxy", proxy="orders-api", server="app2", state="DOWN", zone="a"}'
-        values: '1x100'
-      - series: 'haproxy_server_status{instance="edge1", job="haproxy", proxy="orders-api", server="app1-unasked", state="UP", zone="a"}'
-        values: '1x100'
-    alert_rule_test:
-      - eval_time: 1m
-        alertname: HaproxyBackendDown
-        exp_alerts:
-          - exp_labels:
-              instance: "edge1"
-              proxy: "orders-api"
-              severity: "critical"
-              zone: "a"
-            exp_annotations:
-              dashboard: "/d/freehold-edge?var-host=edge1"
-              runbook: "docs/runbooks/HaproxyBackendDown.md"
-              summary: "HAProxy on edge1 sees 0 healthy hosts for the backend orders-api."
   - name: "A service that an operator has stopped raises no alert"
     interval: 15s
     input_series:
@@ -39,25 +13,7 @@ tests:
       - series: 'freehold_service_stopped{instance="app1", job="replicas", service="shop", zone="a"}'
         values: '1x100'
     alert_rule_test:
-      - {eval_time: 5m, alertname: HaproxyBackendDown, exp_alerts: []}
       - {eval_time: 5m, alertname: HaproxyServerDown, exp_alerts: []}
-  - name: "HaproxyBackendDown: not yet"
-    interval: 15s
-    input_series:
-      - series: 'haproxy_server_status{instance="edge1", job="haproxy", proxy="orders-api", server="app1", state="UP", zone="a"}'
-        values: '1x100'
-      - series: 'haproxy_server_status{instance="edge1", job="haproxy", proxy="orders-api", server="app1", state="DOWN", zone="a"}'
-        values: '0x100'
-      - series: 'haproxy_server_status{instance="edge1", job="haproxy", proxy="orders-api", server="app2", state="UP", zone="a"}'
-        values: '0x100'
-      - series: 'haproxy_server_status{instance="edge1", job="haproxy", proxy="orders-api", server="app2", state="DOWN", zone="a"}'
-        values: '1x100'
-      - series: 'haproxy_server_status{instance="edge1", job="haproxy", proxy="orders-api", server="app1-unasked", state="UP", zone="a"}'
-        values: '1x100'
-    alert_rule_test:
-      - eval_time: 1m
-        alertname: HaproxyBackendDown
-        exp_alerts: []
   - name: "HaproxyServerDown: named by the host that is down"
     interval: 15s
     input_series:
@@ -524,15 +480,6 @@ tests:
     alert_rule_test:
       - eval_time: 1m
         alertname: WafDown
-        exp_alerts: []
-  - name: "HaproxyBackendDown: not for the WAF"
-    interval: 15s
-    input_series:
-      - series: 'haproxy_server_status{instance="edge1", job="haproxy", proxy="waf", server="local", state="UP"}'
-        values: '0x100'
-    alert_rule_test:
-      - eval_time: 1m
-        alertname: HaproxyBackendDown
         exp_alerts: []
   - name: "WafBlocksMany: 6 % of the requests"
     interval: 15s

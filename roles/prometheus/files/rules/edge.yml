@@ -8,28 +8,17 @@ groups:
           haproxy_frontend_current_sessions / haproxy_frontend_limit_sessions
           or haproxy_process_current_connections / haproxy_process_max_connections
 
-      - alert: HaproxyBackendDown
-        expr: >-
-          max by (instance, zone, proxy) (
-          label_replace(haproxy_server_status{job="haproxy", state="UP", server!~".+-unasked|local"},
-          "service", "$1", "proxy", "([^_]+)_.+") unless on (service) freehold_service_stopped) == 0
-        for: 15s
-        labels: {severity: critical}
-        annotations:
-          summary: >-
-            HAProxy on {{ $labels.instance }} sees {{ $value }} healthy hosts for the backend {{ $labels.proxy }}.
-          dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/HaproxyBackendDown.md
       # The label `instance` is the host that is down, so that HostDown silences this alert. Backends are named
       # SERVICE_MORE. For a singleton, or if the replicas follow the load, each host reports how many it should run.
-      # With two replicas on three hosts, one host has none and must not raise this alert.
+      # With two replicas on three hosts, one host has none and must not raise this alert. Without any healthy host, a
+      # service is stopped, or ServiceDown reports it.
       - alert: HaproxyServerDown
         expr: >-
           label_replace(count by (server) (
           label_replace(haproxy_server_status{job="haproxy", state="DOWN", server!~".+-unasked|local"} == 1,
           "service", "$1", "proxy", "([^_]+)_([0-9].+|tcp)")
           unless on (service, server) label_replace(freehold_replicas_wanted == 0, "server", "$1", "instance", "(.+)")
-          unless on (service) freehold_service_stopped),
+          unless on (service) service:hosts_up:count == 0),
           "instance", "$1", "server", "(.+)")
         # HAProxy notices a dead host earlier than Prometheus, but HostDown must fire first to silence this alert. That
         # can take 70 s: a scrape (15 s) that ends in a timeout (10 s), an evaluation (15 s) and the 30 s of HostDown.

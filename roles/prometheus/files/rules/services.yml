@@ -58,3 +58,56 @@ groups:
           summary: "Keycloak on {{ $labels.instance }} is cut off from another one (cluster size {{ $value }})."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-monitoring"
           runbook: docs/runbooks/KeycloakSplit.md
+
+  # ServiceErrors counts evaluations, four a minute.
+  - name: services for users
+    interval: 15s
+    rules:
+      # The edge host that sees the most counts. The servers of a service's backends share their checks.
+      - record: service:hosts_up:count
+        expr: >-
+          max by (service) (label_replace(sum by (instance, proxy) (
+          haproxy_server_status{job="haproxy", state="UP", proxy=~"[^_]+_([0-9].+|tcp)", server!~".+-unasked"}),
+          "service", "$1", "proxy", "([^_]+)_.+"))
+      # Only of services that should run. scaling.yml names those with `replicas: 0`.
+      - record: service:hosts_serving:count
+        expr: service:hosts_up:count unless on (service) (freehold_service_stopped or service:without_replicas)
+      # Exists only while it is too high, and not after two minutes without a host: ServiceDown reports that.
+      - record: service:failing:ratio1m
+        expr: >-
+          service:responses:rate1m{code="5xx"} / ignoring (code) sum by (service) (service:responses:rate1m) > 0.05
+          and service:hosts_serving:count and max_over_time(service:hosts_serving:count[2m]) > 0
+      # Without the gaps in which a singleton is replaced.
+      - record: service:failing_while_up:ratio1m
+        expr: service:failing:ratio1m and min_over_time(service:hosts_serving:count[2m]) > 0
+
+      # The deploy of a singleton leaves a shorter gap. A new service gets ten minutes for its first start.
+      - alert: ServiceDown
+        expr: >-
+          service:hosts_serving:count == 0
+          and (max_over_time(service:hosts_serving:count[15m]) > 0
+          or last_over_time(service:hosts_serving:count[1h] offset 8m))
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The service {{ $labels.service }} is down: {{ $value }} hosts pass its health check."
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-service?var-service={{ $labels.service }}"
+          runbook: docs/runbooks/ServiceDown.md
+      # A burst of errors is too short, however many they are. A single error lasts for three or four evaluations, so
+      # with few requests it takes four or five in an hour.
+      - alert: ServiceErrors
+        expr: >-
+          sum_over_time(service:responses:rate1m{code="5xx"}[15m])
+          / ignoring (code) sum by (service) (sum_over_time(service:responses:rate1m[15m])) > 0
+          and service:hosts_serving:count
+          and (count_over_time(service:failing:ratio1m[10m]) >= 20
+          or count_over_time(service:failing_while_up:ratio1m[1h]) >= 15
+          and sum_over_time(service:responses:rate1m{code="5xx"}[1h])
+          / ignoring (code) sum by (service) (sum_over_time(service:responses:rate1m[1h])) > 0.05)
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            In the last 15 minutes, {{ $value | humanizePercentage }} of the requests to the service
+            {{ $labels.service }} got a 5xx error.
+          dashboard: "{{ $externalLabels.grafana }}/d/freehold-service?var-service={{ $labels.service }}"
+          runbook: docs/runbooks/ServiceErrors.md
