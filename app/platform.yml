@@ -44,19 +44,23 @@ topology_order_services:
     # After a login, `iss` has the address of the site, and the rules refuse one with an IP address.
     waf: {mode: "{{ sample_shop_waf }}", openapi: sample_shop/openapi.json, ignore: [iss]}
     routes:
-      - {path: /v1/orders, exact: true, method: POST, timeout_ms: 1500, retries: 5, retry_posts: true}
-      - {path: /v1/orders/, exact: true, method: POST, timeout_ms: 1500, retries: 5, retry_posts: true}
+      - {path: /v1/orders, exact: true, method: POST, timeout_ms: 1500, retries: 5, retry_posts: true,
+         retry_timeouts: true}
+      - {path: /v1/orders/, exact: true, method: POST, timeout_ms: 1500, retries: 5, retry_posts: true,
+         retry_timeouts: true}
       - {path: /v1/events, timeout_ms: 0}
       - {path: /v1/orders/, end: /events, method: GET, timeout_ms: 0}
       - {path: /v1/orders/, end: /events/, method: GET, timeout_ms: 0}
       # A busy host may accept no connection in time.
-      - {path: /v1/, timeout_ms: 2000, retries: 3}
-      - {path: /v1/products, timeout_ms: 2000, retries: 3, cache: "{{ sample_shop_cache | bool and 'anonymous' }}"}
+      - {path: /v1/, timeout_ms: 2000, retries: 3, retry_timeouts: true}
+      - {path: /v1/products, timeout_ms: 2000, retries: 3, retry_timeouts: true,
+         cache: "{{ sample_shop_cache | bool and 'anonymous' }}"}
       # Pages for browsers. A login code works only once, so its route has one long attempt, which waits for Keycloak.
-      - {path: /, exact: true, timeout_ms: 2000, retries: 3}
-      - {path: /static/, timeout_ms: 2000, retries: 3, cache: "{{ sample_shop_cache | bool and 'everybody' }}"}
-      - {path: /docs, timeout_ms: 2000, retries: 3}
-      - {path: /login, timeout_ms: 2000, retries: 3}
+      - {path: /, exact: true, timeout_ms: 2000, retries: 3, retry_timeouts: true}
+      - {path: /static/, timeout_ms: 2000, retries: 3, retry_timeouts: true,
+         cache: "{{ sample_shop_cache | bool and 'everybody' }}"}
+      - {path: /docs, timeout_ms: 2000, retries: 3, retry_timeouts: true}
+      - {path: /login, timeout_ms: 2000, retries: 3, retry_timeouts: true}
       - {path: /login/callback, timeout_ms: 8000, retries: 0}
       - {path: /logout, timeout_ms: 3000}
     # Python works on one request at a time. Above 70 % of a core, requests begin to queue.

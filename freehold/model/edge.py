@@ -30,7 +30,8 @@ class Target(Section, frozen=True):
 
     def backend(self, route: Route) -> str:
         """Return the name of the backend that gets the requests of a route. HAProxy's rules read its parts."""
-        way = route.entrance.replace(".", "_") + "_standard" * route.is_standard + "_retry_posts" * route.retry_posts
+        way = route.entrance.replace(".", "_") + "_standard" * route.is_standard
+        way += "_retry_timeouts" * route.retry_timeouts + "_retry_posts" * route.retry_posts
         return f"{self.name}_{int(route.timeout_ms)}_{int(route.retries)}{way}"
 
     def hidden(self, route: Route) -> str:
@@ -128,6 +129,7 @@ def backends(targets: Sequence[Target]) -> Rows:
                     "timeout_ms": int(route.timeout_ms),
                     "retries": int(route.retries),
                     "retry_posts": route.retry_posts,
+                    "retry_timeouts": route.retry_timeouts,
                     "sticky": target.sticky,
                     "canary": target.kind == "web",
                     # Waiting means overload only if all requests are short (decision 65).

@@ -51,6 +51,8 @@ class Route(Section, frozen=True):
     retries: int = 1
     """How often HAProxy may retry a request, each time on another host. Use more than one retry only for requests
     that are cheap to repeat."""
+    retry_timeouts: bool = False
+    """Whether HAProxy also retries after `timeout_ms`. The first attempt may still run, so a request can act twice."""
     retry_posts: bool = False
     """Whether HAProxy may retry a POST that has an `Idempotency-Key`."""
     cache: Annotated[object, forms.ANYTHING.but(schema={"enum": [*CACHES, False]})] = "off"

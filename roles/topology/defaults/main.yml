@@ -127,9 +127,9 @@ topology_grafana_hosts: >-
 topology_host_services: >-
   {{ [{'name': 'identity', 'hosts': 'identity', 'port': 8080,
        'health': '/auth/health/ready', 'health_port': 9000, 'metrics': '/auth/metrics',
-       'routes': [{'path': topology_issuer | urlsplit('path') ~ '/', 'timeout_ms': 10000},
+       'routes': [{'path': topology_issuer | urlsplit('path') ~ '/', 'timeout_ms': 10000, 'retry_timeouts': true},
                   {'path': topology_issuer | urlsplit('path') ~ '/login-actions/', 'timeout_ms': 25000},
-                  {'path': '/auth/resources/', 'timeout_ms': 5000}]}]
+                  {'path': '/auth/resources/', 'timeout_ms': 5000, 'retry_timeouts': true}]}]
      + ([{'name': 'grafana', 'hosts': 'grafana', 'port': 3000,
           'health': '/grafana/api/health', 'health_port': 3000, 'sticky': true,
           'routes': [{'path': '/grafana', 'timeout_ms': 30000}]}] if topology_grafana_hosts else [])

@@ -51,7 +51,7 @@
   schedules: [{name: report, cron: "@daily", command: [report], timezone: UTC, timeout_seconds: 9, retries: 1}]
   routes:
     - {host: web.example.com, path: /web, exact: false, method: GET, end: /end, timeout_ms: 900, retries: 1,
-       cache: anonymous, retry_posts: true, port: 9000, protocol: http, profile: standard}
+       cache: anonymous, retry_posts: true, retry_timeouts: true, port: 9000, protocol: http, profile: standard}
   limits: [{max: 5, seconds: 9, by: client, count: errors, path: /login, method: POST, statuses: [401]}]
   waf: {mode: block, openapi: sample_shop/openapi.json, ignore: [json.text]}
   scaling:

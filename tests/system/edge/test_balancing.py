@@ -17,7 +17,7 @@ pytestmark = pytest.mark.slow("two minutes", "edge")
 
 OK, REFUSED = HTTPStatus.OK, HTTPStatus.SERVICE_UNAVAILABLE
 HERE, LOGGED = "edge1", 5
-ORDERS = {"timeout_ms": 300, "retries": 5, "retry_posts": True}
+ORDERS = {"timeout_ms": 300, "retries": 5, "retry_posts": True, "retry_timeouts": True}
 ROUTES: dict[str, list[dict[str, object]]] = {
     "near": [{"path": "/"}],
     "one-bad": [{"path": "/one-bad/", **ORDERS}],

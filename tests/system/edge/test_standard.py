@@ -14,8 +14,9 @@ APP, FAR, GUARDED, WATCHED = "app.example.com", "far.example.com", "guarded.exam
 # Longer than each timeout of a minute on the way.
 SILENCE = 65
 STANDARD = {"profile": "standard"}
+HASTY = [{"path": "/once", "timeout_ms": 500}, {"path": "/twice", "timeout_ms": 500, "retry_timeouts": True}]
 SERVICES: list[dict[str, Any]] = [
-    {"name": "site", "routes": [{}, {"path": "/second", "port": 9000}], "others": {9000: "http"}},
+    {"name": "site", "routes": [{}, {"path": "/second", "port": 9000}, *HASTY], "others": {9000: "http"}},
     {
         "name": "app",
         "health": "/ready",

@@ -45,7 +45,7 @@ def added(site: Site, tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict
         "port": 8000,
         "memory_mb": 96,
         "drain_seconds": 2,
-        "routes": [{"path": PAGE, "timeout_ms": 10000, "retries": 3}],
+        "routes": [{"path": PAGE, "timeout_ms": 10000, "retries": 3, "retry_timeouts": True}],
         "needs": {"encryption": {}},
     }
     variables: dict[str, object] = {

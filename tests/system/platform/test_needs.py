@@ -57,7 +57,7 @@ def entries(site: Site, folder: Path) -> list[dict[str, object]]:
             "health": "/health",
             "routes": [
                 {"path": "/notes/", "timeout_ms": 20000},
-                {"path": "/notes/rows/", "method": "GET", "retries": 3},
+                {"path": "/notes/rows/", "method": "GET", "retries": 3, "retry_timeouts": True},
             ],
             "pre_deploy": ["python3", "-m", "notes", "migrate"],
             "needs": {

@@ -67,7 +67,7 @@ def entries(site: Site, folder: Path) -> list[dict[str, object]]:
             "command": [*server, "jobs:application"],
             "routes": [
                 {"path": "/jobs/", "timeout_ms": 25000},
-                {"path": "/jobs/keys/", "method": "GET", "timeout_ms": 25000, "retries": 3},
+                {"path": "/jobs/keys/", "method": "GET", "timeout_ms": 25000, "retries": 3, "retry_timeouts": True},
             ],
             "needs": {"valkey": {"memory_mb": 16}},
         },
