@@ -30,6 +30,8 @@ haproxy_prefer_local: false
 haproxy_max_connections: 4000
 haproxy_max_body_bytes: 10485760
 haproxy_connections_per_source: 1000
+# A browser sends at most 100 requests at a time.
+haproxy_uploads_per_source: 100
 haproxy_requests_per_source: 20000
 haproxy_inspections_per_source: 1000
 haproxy_request_timeout_ms: 5000

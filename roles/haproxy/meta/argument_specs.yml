@@ -96,6 +96,10 @@ argument_specs:
           tenth more connections open, unless it is in C(haproxy_never_banned). Further ones are closed.
         type: int
         default: 1000
+      haproxy_uploads_per_source:
+        description: Uploads in progress from one address to one service, on each edge host. Further ones get a 429.
+        type: int
+        default: 100
       haproxy_requests_per_source:
         description: Maximum number of requests from one address in ten seconds. Above it, requests get a 429.
         type: int

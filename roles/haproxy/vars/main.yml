@@ -101,8 +101,9 @@ __haproxy_all_limits: >-
   {{ (topology_services + [{'name': 'identity', 'routes': [{}], 'limits': __haproxy_login_limits}])
      | freehold.platform.edge_limits }}
 __haproxy_limits: "{{ __haproxy_all_limits.limits }}"
-# Counts open connections. Counters 0 to 3 are for requests and bans, and those in between for the limits of services.
-__haproxy_last_counter: "{{ 4 + (__haproxy_limits | map(attribute='number') + [0]) | max }}"
+# Counts open connections, and the one before it uploads. Counters 0 to 3 are for requests and bans, and those in
+# between for the limits of services.
+__haproxy_last_counter: "{{ 5 + (__haproxy_limits | map(attribute='number') + [0]) | max }}"
 __haproxy_caches: "{{ topology_services | freehold.platform.uses_cache(topology_cached_buckets) }}"
 __haproxy_wafs: >-
   {{ topology_services | freehold.platform.wafs | rejectattr('problems')
@@ -246,6 +247,8 @@ __haproxy_rules:
     msg: >-
       haproxy_ban_seconds must be a list of times from 1 to 1209600, which is two weeks (it is
       {{ haproxy_ban_seconds | join(', ') }}).
+  - that: haproxy_uploads_per_source >= 1
+    msg: "haproxy_uploads_per_source must be at least 1 (it is {{ haproxy_uploads_per_source }})."
   - that: haproxy_inspections_per_source >= 1
     msg: "haproxy_inspections_per_source must be at least 1 (it is {{ haproxy_inspections_per_source }})."
   - that: haproxy_max_wait_ms == 0 or 50 <= haproxy_max_wait_ms < haproxy_check_interval_ms

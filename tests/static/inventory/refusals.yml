@@ -353,9 +353,11 @@ haproxy:
   - change: {limits: "{{ [{'max': 1}] * 9 }}"}
     says: ["orders-api can have at most 8 `limits` (it has 9)"]
   - vars: {haproxy_ban_after: 5, haproxy_ban_seconds: [0], haproxy_never_banned: [office], haproxy_body_timeout_ms: 5,
+           haproxy_uploads_per_source: 0,
            topology_trusted_proxies: [0.0.0.0/0], haproxy_inspections_per_source: 0}
     says: [haproxy_ban_seconds must be a list of times, (it has office), each client can choose its address,
-           haproxy_body_timeout_ms must be at least 1000, haproxy_inspections_per_source must be at least 1]
+           haproxy_body_timeout_ms must be at least 1000, haproxy_inspections_per_source must be at least 1,
+           haproxy_uploads_per_source must be at least 1]
   - vars: {haproxy_max_wait_ms: 10, haproxy_logged_per_second: -1}
     says: ["haproxy_max_wait_ms must be 0, or at least 50", "haproxy_logged_per_second must be 0 for all requests"]
   - vars: {haproxy_certificate: /nowhere.pem}

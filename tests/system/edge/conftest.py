@@ -64,6 +64,7 @@ SETTINGS = {
     "edge_cache_size_mb": 64,
     "haproxy_requests_per_source": 2000,
     "haproxy_inspections_per_source": INSPECTIONS,
+    "haproxy_uploads_per_source": 1000,
     "haproxy_ban_after": BAN_AFTER,
     "haproxy_ban_seconds": BAN_SECONDS,
     "haproxy_body_timeout_ms": BODY_SECONDS * 1000,

@@ -11,7 +11,7 @@ import threading
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, closing
+from contextlib import ExitStack, closing, suppress
 from typing import Any
 
 import grpc  # type: ignore[import-untyped]  # Debian's package, in the container
@@ -109,6 +109,18 @@ def websocket(host: str, silence: float) -> list[str]:
         return [first, line.recv(20)]
 
 
+def open_websockets(host: str, count: int) -> list[int]:
+    """Return the statuses of handshakes for WebSockets that all stay open."""
+    headers = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13"}
+    with ExitStack() as stack:
+        statuses = []
+        for _ in range(count):
+            connection = stack.enter_context(closing(_connect(host)))
+            connection.request("GET", "/socket", headers=headers | {"Sec-WebSocket-Key": "A" * 22 + "=="})
+            statuses.append(connection.getresponse().status)
+    return statuses
+
+
 def events(host: str, silence: float) -> list[float]:
     """Return after how many seconds each of two events arrived."""
     began = time.monotonic()
@@ -142,6 +154,21 @@ def next_to_stalled_downloads(host: str) -> list[int]:
     return statuses
 
 
+def next_to_slow_uploads(host: str, count: int, others: list[list[Any]]) -> list[object]:
+    """Start uploads that stall after 20 kB. Return how many got a 429, and the results of other calls meanwhile."""
+    start = f"POST / HTTP/1.1\r\nHost: {host}\r\nContent-Length: {MIB}\r\n\r\n".encode() + bytes(20_000)
+    with ExitStack() as stack:
+        lines, refused = [stack.enter_context(_secure()) for _ in range(count)], 0
+        for line in lines:
+            line.sendall(start)
+        results = at_once(others)
+        for line in lines:
+            line.settimeout(0.02)
+            with suppress(TimeoutError):
+                refused += line.recv(100).startswith(b"HTTP/1.1 429")
+    return [refused, *results]
+
+
 def nft(commands: str, after_seconds: float = 0) -> None:
     """Change the packet filter of this container."""
     time.sleep(after_seconds)
@@ -149,7 +176,10 @@ def nft(commands: str, after_seconds: float = 0) -> None:
 
 
 SERVERS = {"grpc": serve_grpc, "websockets": serve_websockets}
-CLIENTS = (grpc_call, grpc_stream, websocket, events, curl, next_to_stalled_downloads, nft)
+CLIENTS = (
+    *(grpc_call, grpc_stream, websocket, open_websockets, events, curl),
+    *(next_to_stalled_downloads, next_to_slow_uploads, nft),
+)
 
 
 def at_once(calls: list[list[Any]]) -> list[object]:

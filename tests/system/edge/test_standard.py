@@ -1,10 +1,12 @@
 """Routes with `profile: standard`, other ports, gRPC and wildcards (docs/reference/edge.md#ordinary-applications)."""
 
 from collections.abc import Iterator
+from http import HTTPStatus
 from typing import Any
 
 import pytest
 
+from tests.support import watch
 from tests.system.edge.proxies import CLIENT, SITE, THREE, Proxies, request, running
 from tests.system.edge.test_balancing import hosts, statuses, until
 
@@ -102,6 +104,12 @@ def test_a_slow_failure_is_not_retried(proxies: Proxies, path: str, headers: dic
     assert proxies.send(path, {"Host": APP}).said("arrivals") == 2
 
 
+@pytest.mark.parametrize(("path", "attempts"), [("/once", 1), ("/twice", 2)])
+def test_a_strict_route_repeats_a_slow_get_only_if_it_asks(proxies: Proxies, path: str, attempts: int) -> None:
+    assert proxies.send(path, {"X-Sleep": "2"}).status == HTTPStatus.GATEWAY_TIMEOUT
+    assert proxies.send(path).said("arrivals") == attempts + 1
+
+
 def test_a_quick_refusal_is_retried(proxies: Proxies) -> None:
     assert statuses([proxies.send("/", {"Host": APP, "X-Status": "edge1=503"}) for _ in range(10)]) == {200: 10}
 
@@ -140,6 +148,20 @@ def test_hundreds_of_long_polls_from_one_address_leave_room_for_others(proxies: 
     pauses = [request("/", {"Host": APP, "X-Work": "1.5"})] * 3
     others = [request("/", {"Host": APP})] * 200
     assert statuses(proxies.send_all([*polls, *pauses, *others], pause=0.01)) == {200: 803}
+
+
+def test_one_address_cannot_fill_a_service_with_slow_uploads(proxies: Proxies) -> None:
+    """Its other requests, its WebSockets, its uploads to other services, and the uploads of other addresses pass."""
+    others: list[list[object]] = [
+        ["curl", APP, "/upload", [], 1],
+        ["curl", APP, "/upload", ["--interface", CLIENT], 1],
+        ["curl", FAR, "/upload", [], 1],
+        ["curl", APP, "/form", ["--data", "a=1"]],
+        ["open_websockets", APP, 110],
+    ]
+    ((refused, *answers, sockets),) = proxies.at_once(["next_to_slow_uploads", APP, 300, others])
+    assert (refused, [status for status, _ in answers], sockets) == (200, [429, 200, 200, 200], [101] * 110)
+    watch.wait_for(lambda: [status for status, _ in proxies.at_once(others[0]) if status != HTTPStatus.OK], pause=0.5)
 
 
 def test_a_client_that_stops_reading_stalls_no_other(proxies: Proxies) -> None:
