@@ -57,7 +57,14 @@ COMPONENTS = {
     "syslog_ng": Component(("all",), {}, (Unit("syslog-ng.service", Stop.LAST, "syslog-ng-core"),)),
     "haproxy": Component(
         ("edge",),
-        {"http": 80, "https": 443, "haproxy_metrics": 8405, "haproxy_peers": 8407, "public_certificate": 8408},
+        {
+            "http": 80,
+            "https": 443,
+            "operators": 7443,
+            "haproxy_metrics": 8405,
+            "haproxy_peers": 8407,
+            "public_certificate": 8408,
+        },
         (Unit("haproxy.service", Stop.SERVICES, "haproxy"), Unit("public-certificate.service", Stop.SERVICES)),
     ),
     "keepalived": Component(
@@ -279,6 +286,7 @@ def optional_access(port: Ports) -> list[Row]:
             "haproxy_acme or haproxy_acme_routes",
             _row("edge", "edge", [port["public_certificate"]], "public certificate"),
         ),
+        ("topology_operators_port", _row("any", "edge", [port["operators"]], "dashboards and log search")),
         ("haproxy_http3", _row("any", "edge", [port["https"]], "HTTP/3", protocol="udp")),
         ("topology_has_trusted_database", _row("app", "postgres", [port["postgres"]], "databases without a login")),
         ("topology_dns_zone", _row("any", "edge", [53], "name server")),

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Annotated, Any
-from urllib.parse import unquote_to_bytes, urlsplit
+from urllib.parse import unquote_to_bytes
 
 from freehold.model import forms
 from freehold.model.routes import Route, is_wildcard
@@ -55,7 +55,7 @@ def _spellings(byte: int) -> str:
 
 
 def routes(targets: Sequence[Target]) -> Rows:
-    """Return each route: what it matches and the backend that gets the requests.
+    """Return each route: its number, what it matches, and the backend that gets the requests.
 
     HAProxy uses the first route that matches, so the most specific one comes first. Routes with a host name come before
     those with a wildcard, and these before those without. Then come longer paths, exact paths, routes with an `end`
@@ -77,30 +77,14 @@ def routes(targets: Sequence[Target]) -> Rows:
         for target in targets
         for route in target.routes
     ]
-    return sorted(
-        found,
+    found.sort(
         key=lambda route: (
             *(not route["host"], is_wildcard(route["host"])),
             *(-len(route["path"]), not route["exact"], -len(route["end"]), not route["method"]),
             *(route["host"], route["path"], route["end"]),
         ),
     )
-
-
-def platform_first(ordered: Rows, urls: list[str], reserved: str = "") -> Rows:
-    """Return the result of `routes` with the routes of the login and the operators' pages before those of services.
-
-    Only routes for a host name that none of the platform's `urls` has stay before them. No service gets requests for
-    the host name `reserved`. A wildcard does not include these names: each route gets them as `except`.
-    """
-    names = {"", reserved, *((urlsplit(url).hostname or "").rstrip(".") for url in urls)}
-    rest = {"platform": True, "host": reserved, "path": "/", "backend": "none"}
-    rest |= dict.fromkeys(("service", "exact", "end", "method", "cache", "hidden"), "")
-    found = sorted(
-        [*ordered, rest] if reserved else ordered,
-        key=lambda route: (route["host"].rstrip(".") in names, not route["platform"]),
-    )
-    return [route | {"except": sorted(names - {""}) if is_wildcard(route["host"]) else []} for route in found]
+    return [route | {"number": number} for number, route in enumerate(found, 1)]
 
 
 def backends(targets: Sequence[Target]) -> Rows:

@@ -36,6 +36,7 @@ class Site:
     lab: Lab
     url: str
     """Where users reach it."""
+    operators_url: str
     vip: str
     authority: Path
     issuer: str
@@ -121,7 +122,7 @@ def load() -> Site:
     inventory = os.environ.get("FREEHOLD_INVENTORY", "lab")
     lab = Lab(lab_name())
     names = ("address", "topology_vip", "topology_url", "topology_state_dir", "topology_issuer", "group_names")
-    found = playbooks.variables(inventory, "all", *names, *ssh.VARIABLES)
+    found = playbooks.variables(inventory, "all", *names, "topology_operators_url", *ssh.VARIABLES)
     groups: dict[str, list[str]] = {}
     for host, values in sorted(found.items()):
         for group in values["group_names"]:
@@ -130,6 +131,7 @@ def load() -> Site:
     return Site(
         lab=lab,
         url=first["topology_url"],
+        operators_url=first["topology_operators_url"],
         vip=first["topology_vip"],
         authority=Path(first["topology_state_dir"]) / "pki" / "ca.crt",
         issuer=first["topology_issuer"],

@@ -88,7 +88,7 @@ class FilterModule:
         """Return them by name."""
         filters = (
             *(edge_routes, edge_backends, edge_refusals, uses_cache, cache_problems, edge_limits, wafs, edge_tcp),
-            *(entrances, edge.platform_first, edge.longest_request_ms, edge.edge_redirects, public_names.acme_names),
+            *(entrances, edge.longest_request_ms, edge.edge_redirects, public_names.acme_names),
             public_names.users_names,
         )
         return {one.__name__: one for one in filters}

@@ -4,7 +4,7 @@
     state: drained
     socket: "{{ __haproxy_socket }}"
     announce_seconds: "{{ topology_dns_seconds if __haproxy_is_checked else 0 }}"
-    ports: "{{ [topology_ports.https, topology_ports.http] }}"
+    ports: "{{ [topology_ports.https, topology_ports.http, topology_operators_port] | select }}"
     vip: "{{ topology_vip }}"
     bgp: "{{ topology_bgp_address | length > 0 }}"
 

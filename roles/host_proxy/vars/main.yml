@@ -150,11 +150,12 @@ __host_proxy_rules:
       services: the platform uses the name {{ __host_proxy_taken_names | join(', ') }} for its own pages. Give the
       service another name.
   - that: >-
-      topology_operators_url == topology_url
-      or topology_operators_url is match('https://[a-z0-9-]+([.][a-z0-9-]+)*(:[0-9]+)?\Z')
+      topology_operators_url.endswith(':' ~ topology_operators_port) if topology_operators_port
+      else topology_operators_url is match('https://[a-z0-9-]+([.][a-z0-9-]+)*(:[0-9]+)?\Z')
     msg: >-
       topology_operators_url must be an address such as https://ops.example.com, in lowercase and without a path (it is
-      {{ topology_operators_url }}).
+      {{ topology_operators_url }}). With the name of the site, it must have the port
+      {{ (topology_ports | freehold.platform.with_ports).operators }}.
   - that: topology_tcp.problems | length == 0
     msg: "Published ports: {{ topology_tcp.problems | join('. ') }}."
   - that: topology_storage_hosts | length > 0 or __host_proxy_storage_gateways | length == 0

@@ -23,7 +23,11 @@ topology_bgp_address: ""
 topology_elastic_ip: "freehold-{{ inventory_dir | basename }}-edge"
 topology_url: "https://{{ topology_vip }}"
 topology_issuer: "{{ topology_url }}/auth/realms/freehold"
-topology_operators_url: "{{ topology_url }}"
+topology_operators_url: >-
+  https://{{ topology_url | urlsplit('hostname') }}:{{ (topology_ports | freehold.platform.with_ports).operators }}
+topology_operators_port: >-
+  {{ (topology_ports | freehold.platform.with_ports).operators | int
+     if topology_operators_url | urlsplit('hostname') == topology_url | urlsplit('hostname') else 0 }}
 
 topology_state_dir: ""
 

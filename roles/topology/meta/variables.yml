@@ -58,9 +58,12 @@ argument_specs:
         type: str
       topology_operators_url:
         description: >-
-          Address of Grafana and the log search, such as C(https://ops.example.com). If its host name is not that of
-          C(topology_url), no service gets requests for it.
+          Address of Grafana and the log search, for which no service gets requests. By default, it is port 7443 of the
+          site. It can have another name, such as C(https://ops.example.com).
         type: str
+      topology_operators_port:
+        description: The port that the edge opens for C(topology_operators_url), or 0 if that has a name of its own.
+        type: int
       topology_state_dir:
         description: Folder on the controller with the CA and the secrets of this environment. Back it up.
         type: str

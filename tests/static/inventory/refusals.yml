@@ -238,6 +238,8 @@ host_proxy:
     says: ["a service has the egress storage, needs a bucket or has a volume", Set swift_secret]
   - change: {name: identity}
     says: ["services: the platform uses the name identity for its own pages"]
+  - vars: {topology_operators_url: "{{ topology_url }}"}
+    says: ["With the name of the site, it must have the port 7443"]
   - vars: {topology_operators_url: "https://ops.example.com/"}
     says: [topology_operators_url must be an address such as, "(it is https://ops.example.com/)"]
   - vars: {host_proxy_replica_slots: 12}

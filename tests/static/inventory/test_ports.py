@@ -17,6 +17,7 @@ def test_a_changed_port_reaches_the_firewall_and_the_check_of_certificates(inven
     assert rows["replication and cluster bus"] == [7000, 7001, 7300, 7301, 17000, 17001, 17300, 17301]
     assert rows["publishers and workers"] == found["topology_endpoints"]["rabbitmq"]["ports"] == [5673]
     assert rows["bans"] == [8500]
+    assert rows["dashboards and log search"] == [7443]
     assert found["topology_certificate_ports"]["patroni"] == [8008, "postgres:5433"]
     # No role moves epmd, so a firewall that followed would split RabbitMQ's cluster.
     assert 4369 in rows["RabbitMQ's cluster and its command line"]

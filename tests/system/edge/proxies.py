@@ -23,6 +23,7 @@ from tests.support import watch
 # All addresses are on loopback. One host proxy plays both app hosts, and another both ops hosts.
 EDGE, APP, OPS, CLIENT, NETWORKS = "127.0.0.17", "127.0.0.65", "127.0.0.33", "127.0.0.200", "127.89"
 SITE, PORT = "shop.example.com", 8000
+OPERATORS = f"{SITE}:7443"
 PLATFORM = {"identity": [8080, 9000], "grafana": [3000], "logs": [4180]}
 STORES = ("victorialogs", "jaeger")
 # Host, role, its template, and the name of the result.
@@ -131,11 +132,11 @@ class Proxies:
         """Return the lines of the edge's log, with the heads of syslog."""
         return list(self._ask("log"))
 
-    def until_served(self, path: str, to: tuple[str, int] = (EDGE, 443)) -> None:
+    def until_served(self, path: str, to: tuple[str, int] = (EDGE, 443), host: str = SITE) -> None:
         """Wait until a path gives no error."""
 
         def problems() -> list[str]:
-            answer = self.send(path, to=to)
+            answer = self.send(path, {"Host": host}, to=to)
             return [] if 0 < answer.status < HTTPStatus.BAD_REQUEST else [f"{path}: {answer}"]
 
         watch.wait_for(problems, pause=0.5)
@@ -244,7 +245,10 @@ def running(
         assert process.stdout
         try:
             proxies = Proxies(folder, process.stdin, process.stdout)
-            for path in ("/auth/resources/", "/grafana/", "/select/vmui/", "/"):
+            operators = str(variables.get("topology_operators_url", OPERATORS)).removeprefix("https://")
+            for path in ("/grafana/", "/select/vmui/"):
+                proxies.until_served(path, host=operators)
+            for path in ("/auth/resources/", "/"):
                 proxies.until_served(path)
             yield proxies
         finally:

@@ -28,6 +28,7 @@ FOLDERS = (
     *("/run/haproxy", "/run/host-proxy", "/etc/haproxy/problems", "/usr/local/lib/freehold"),
     *(SOCKETS / "dev", SOCKETS / "cache", SOCKETS / "waf", "/run/waf", "/var/cache/waf"),
 )
+TLS_PORTS = (443, 7443)
 LOG: list[str] = []
 
 
@@ -93,7 +94,7 @@ def send(request: dict[str, Any]) -> dict[str, Any]:
     """Return the answer to a request, whose path is sent as it is. Status 0 means that there was none."""
     address, port, source = request["address"], request["port"], (request["source"], 0)
     connection = http.client.HTTPConnection(address, port, timeout=20, source_address=source)
-    if port == http.client.HTTPS_PORT:
+    if port in TLS_PORTS:
         connection = http.client.HTTPSConnection(address, port, timeout=20, source_address=source, context=context())
     try:
         connection.request(request["method"], request["path"], request["body"] or None, request["headers"])

@@ -11,6 +11,7 @@
 | `X-Read-After: 5` | waits for some seconds before it reads the body |
 | `X-Events: 5` | answers with two events, some seconds apart |
 | `X-Send: 1000` | answers with this many bytes |
+| `X-Page: <p>` | answers with this HTML |
 """
 
 from __future__ import annotations
@@ -110,8 +111,10 @@ class Replica(http.server.BaseHTTPRequestHandler):
         WORKERS[worker].submit(time.sleep, float(self.wish("X-Work", "0"))).result()
         WAITING[worker].remove(self)
         time.sleep(float(self.wish("X-Sleep", "0")))
-        body = json.dumps(seen).encode()
+        body = self.headers.get("X-Page", json.dumps(seen)).encode()
         self.send_response(int(self.wish("X-Status", "200")))
+        if "X-Page" in self.headers:
+            self.send_header("Content-Type", "text/html;charset=utf-8")
         for name, value in {"Content-Length": str(len(body)), **caching}.items():
             self.send_header(name, value)
         self.end_headers()

@@ -10,7 +10,7 @@ import pytest
 import yaml
 
 from tests.support import watch
-from tests.system.edge.proxies import CLIENT, NETWORKS, SITE, Proxies, running
+from tests.system.edge.proxies import CLIENT, EDGE, NETWORKS, OPERATORS, SITE, Proxies, running
 
 pytestmark = pytest.mark.slow("two minutes", "edge")
 
@@ -37,24 +37,88 @@ SERVICES: list[dict[str, object]] = [
     },
     {"name": "any", "routes": [{"path": "/"}]},
 ]
+PICTURES = {"name": "pictures", "public": True, "quota_mb": 1, "access_key": "pictures", "secret_key": "made-up"}
+AT_OPERATORS, PORT = {"Host": OPERATORS}, (EDGE, 7443)
 # From a container of the service `site` to the gateway of its network.
 TO_KEYCLOAK, CONTAINER = (f"{NETWORKS}.1.1", 15480), f"{NETWORKS}.1.11"
 
 
 @pytest.fixture(scope="module")
 def proxies(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Proxies]:
-    with running(tmp_path_factory.mktemp("plain"), SERVICES) as started:
+    with running(tmp_path_factory.mktemp("plain"), SERVICES, topology_buckets=[PICTURES]) as started:
         started.until_served(f"{REALM}/", TO_KEYCLOAK)
         yield started
 
 
 @pytest.mark.parametrize("host", [SITE, f"{SITE.upper()}:443", "192.0.2.30"])
 def test_no_route_of_a_service_takes_the_platforms_pages(proxies: Proxies, host: str) -> None:
-    assert {path: proxies.send(path, {"Host": host}).reached for path in PAGES} == PAGES
+    """Browsers send the cookies of the operators' pages to the site's port too."""
+    for path, name in PAGES.items():
+        answer = proxies.send(path, {"Host": host})
+        assert answer.reached == name if name == "identity" else answer.location == f"https://{OPERATORS}{path}"
 
 
-def test_a_service_on_another_name_keeps_all_its_paths(proxies: Proxies) -> None:
-    assert {proxies.send(path, {"Host": OTHER}).reached for path in PAGES} == {"other"}
+@pytest.mark.parametrize(("host", "service"), [(OTHER, "other"), ("unnamed.example.org", "any")])
+def test_a_service_on_another_name_keeps_all_its_paths(proxies: Proxies, host: str, service: str) -> None:
+    paths = [path for path in (*PAGES, "/files/pictures/a.png") if host == OTHER or not path.startswith(LONGER)]
+    assert {proxies.send(path, {"Host": host}).reached for path in paths} == {service}
+
+
+def test_a_public_bucket_is_under_the_name_of_the_site(proxies: Proxies) -> None:
+    proxies.send("/files/pictures/a.png")
+    watch.wait_for(lambda: [] if any('"backend": "buckets"' in line for line in proxies.log()) else ["no such line"])
+
+
+def test_the_operators_pages_have_an_origin_that_no_service_shares(proxies: Proxies) -> None:
+    """Scripts of a page can use all other pages of its origin with the cookies of its visitor."""
+    assert {path: proxies.send(path, AT_OPERATORS, to=PORT).reached for path in PAGES} == PAGES
+    for to in (PORT, (EDGE, 443)):
+        paths = ("/", "/select/plan", "/files/pictures/a.png")
+        assert {proxies.send(path, AT_OPERATORS, to=to).reached for path in paths} == {NOT_FOUND}
+    for host in (SITE, OTHER, f"{OTHER}:7443"):
+        assert {proxies.send(path, {"Host": host}, to=PORT).reached for path in ("/", *PAGES)} == {NOT_FOUND}
+
+
+@pytest.mark.parametrize(
+    ("method", "sender", "kind", "origin", "passes"),
+    [
+        ("GET", "none", "document", "", True),
+        ("GET", "same-site", "document", "", True),
+        ("GET", "cross-site", "document", "null", True),
+        ("POST", "same-origin", "empty", f"https://{OPERATORS}", True),
+        ("POST", "", "", f"https://{OPERATORS}", True),
+        ("GET", "same-site", "empty", f"https://{SITE}", False),
+        ("GET", "same-site", "script", "", False),
+        ("GET", "same-site", "iframe", "", False),
+        ("POST", "same-site", "document", f"https://{SITE}", False),
+        ("POST", "cross-site", "empty", f"https://{OTHER}", False),
+        ("POST", "", "", f"https://{SITE}", False),
+    ],
+)
+def test_other_origins_can_only_link_to_the_operators_pages(
+    proxies: Proxies, *, method: str, sender: str, kind: str, origin: str, passes: bool
+) -> None:
+    sent = {"Sec-Fetch-Site": sender, "Sec-Fetch-Dest": kind, "Origin": origin}
+    headers = AT_OPERATORS | {name: value for name, value in sent.items() if value}
+    for path in ("/grafana/api/search", "/select/logsql/query"):
+        assert proxies.send(path, headers, method=method, to=PORT).reached == (PAGES[path] if passes else FORBIDDEN)
+
+
+@pytest.mark.parametrize(
+    ("target", "status"),
+    [
+        (f"{OPERATORS}/grafana/login/generic_oauth", FORBIDDEN),
+        (f"{OPERATORS}/select/oauth2/callback", FORBIDDEN),
+        (f"{SITE}/login/callback", OK),
+    ],
+)
+def test_no_page_of_the_site_has_a_login_code_for_the_operators_pages(
+    proxies: Proxies, target: str, status: int
+) -> None:
+    """Keycloak answers response_mode=form_post with such a page."""
+    page = f'<HTML><BODY><FORM METHOD="POST" ACTION="https://{target}"><INPUT NAME="code" VALUE="secret" /></FORM>'
+    answer = proxies.send(f"{REALM}/protocol/openid-connect/auth", {"X-Page": page})
+    assert (answer.status, "secret" in answer.text) == (status, status == OK)
 
 
 @pytest.mark.parametrize("path", ["/", "/auth/login", "/grafana-tips", "/select/plan"])
@@ -67,7 +131,7 @@ def test_only_the_log_search_gets_its_cookies(proxies: Proxies) -> None:
     cookies = "__Secure-logs_0=a|b=; __Secure-logs_csrf=c; basket=1; __Secure-logs=d; theme=dark"
     assert proxies.send("/select/plan", {"Cookie": cookies}).seen["cookie"] == "basket=1; theme=dark"
     assert proxies.send("/select/", {"Cookie": "__Secure-logs=d"}).seen.get("cookie", "") == ""
-    assert proxies.send("/select/vmui/", {"Cookie": cookies}).seen["cookie"] == cookies
+    assert proxies.send("/select/vmui/", AT_OPERATORS | {"Cookie": cookies}).seen["cookie"] == cookies
 
 
 def source(proxies: Proxies, name: str) -> tuple[str, int]:
@@ -106,12 +170,12 @@ def test_grafana_can_only_read_traces(proxies: Proxies) -> None:
 
 def test_no_password_reaches_grafana(proxies: Proxies) -> None:
     basic = {"Authorization": "Basic YWRtaW46YWRtaW4=", "Cookie": "grafana_session=1"}
-    seen = proxies.send("/grafana/api/user", basic).seen
+    seen = proxies.send("/grafana/api/user", AT_OPERATORS | basic).seen
     assert ("authorization" in seen, seen["cookie"]) == (False, "grafana_session=1")
     for path in ("/grafana/login", "/grafana/login/", "/grafana//login", "/grafana/%6cogin?a"):
-        assert proxies.send(path, method="POST", body='{"user": "admin"}').reached == FORBIDDEN, path
-    assert proxies.send("/grafana/login/generic_oauth?code=1").reached == "grafana"
-    assert proxies.send("/grafana/api/ds/query", method="POST", body="{}").reached == "grafana"
+        assert proxies.send(path, AT_OPERATORS, method="POST", body='{"user": "admin"}').reached == FORBIDDEN, path
+    assert proxies.send("/grafana/login/generic_oauth?code=1", AT_OPERATORS).reached == "grafana"
+    assert proxies.send("/grafana/api/ds/query", AT_OPERATORS, method="POST", body="{}").reached == "grafana"
     assert "authorization" in proxies.send(f"{REALM}/protocol/openid-connect/token", basic, method="POST").seen
 
 
@@ -180,8 +244,7 @@ def test_keycloak_gets_the_address_of_the_container(proxies: Proxies) -> None:
     assert forwarded == {"x-forwarded-for": CONTAINER, "x-forwarded-proto": "https"}
 
 
-def test_the_operators_pages_can_have_a_name_that_no_service_shares(tmp_path_factory: pytest.TempPathFactory) -> None:
-    """Scripts of a page can use all other pages of its origin with the cookies of its visitor."""
+def test_the_operators_pages_can_have_a_name_instead_of_a_port(tmp_path_factory: pytest.TempPathFactory) -> None:
     name = "ops.example.com"
     services: list[dict[str, object]] = [*SERVICES, {"name": "rival", "routes": [{"host": name}]}]
     with running(tmp_path_factory.mktemp("name"), services, topology_operators_url=f"https://{name}") as apart:
@@ -191,3 +254,4 @@ def test_the_operators_pages_can_have_a_name_that_no_service_shares(tmp_path_fac
             assert apart.send(path).location == f"https://{name}{path}"
         assert [apart.send(path).reached for path in ("/", f"{REALM}/account")] == ["site", "identity"]
         assert apart.send("/grafana", {"Host": OTHER}).reached == "other"
+        assert apart.send("/grafana", {"Host": name}, to=PORT).status == 0

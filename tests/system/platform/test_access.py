@@ -161,7 +161,7 @@ def searches(client: httpx.Client, name: str, password: str) -> bool:
         sent.add(form[1])
         data = {key: value for key, value in fields.items() if f'name="{key}"' in page.text}
         page = client.post(html.unescape(form[2]), data=data, follow_redirects=True)
-    return client.get(SEARCH).is_success
+    return client.get(SEARCH, follow_redirects=True).is_success
 
 
 def test_an_invitation_works_once_and_opens_the_logs(site: Site) -> None:

@@ -43,7 +43,7 @@ def read(site: Site) -> None:
     """Log in and ask for the catalogue, as nobody does who places orders."""
     assert site.token()
     context = ssl.create_default_context(cafile=str(site.authority))
-    with httpx.Client(base_url=site.url, verify=context, timeout=30, trust_env=False) as client:
+    with httpx.Client(base_url=site.operators_url, verify=context, timeout=30, trust_env=False) as client:
         assert client.get("/v1/products").status_code == httpx.codes.OK
 
 
@@ -192,7 +192,7 @@ def test_the_password_of_admin_does_not_work_at_the_edge(site: Site, grafana: st
     """Neither in a header nor in the login form."""
     password = site.ask(grafana, "sudo grep ^admin_password /etc/grafana/grafana.ini").split('"""')[1]
     context = ssl.create_default_context(cafile=str(site.authority))
-    with httpx.Client(base_url=site.url, verify=context, timeout=30, trust_env=False) as client:
+    with httpx.Client(base_url=site.operators_url, verify=context, timeout=30, trust_env=False) as client:
         assert client.get("/grafana/api/search", auth=("admin", password)).status_code == httpx.codes.UNAUTHORIZED
         form = {"user": "admin", "password": password}
         assert client.post("/grafana/login", json=form).status_code == httpx.codes.FORBIDDEN
@@ -201,7 +201,7 @@ def test_the_password_of_admin_does_not_work_at_the_edge(site: Site, grafana: st
 def test_grafana_wants_a_log_in_by_keycloak(site: Site, grafana: str) -> None:
     """By the edge's address; what it knows is given to nobody else."""
     context = ssl.create_default_context(cafile=str(site.authority))
-    with httpx.Client(base_url=site.url, verify=context, timeout=30, trust_env=False) as client:
+    with httpx.Client(base_url=site.operators_url, verify=context, timeout=30, trust_env=False) as client:
         assert client.get("/grafana/api/search").status_code == httpx.codes.UNAUTHORIZED, grafana
         led = client.get("/grafana/login/generic_oauth")
     assert led.status_code == httpx.codes.FOUND

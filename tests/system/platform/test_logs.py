@@ -165,7 +165,7 @@ def test_only_hosts_write_logs_and_only_prometheus_reads_them(site: Site) -> Non
 
 def test_only_operators_search_logs_in_a_browser(site: Site) -> None:
     """By the edge's address, after a log-in by Keycloak; nothing but searches is reachable there."""
-    page, search = "/select/vmui/", "/select/logsql/query?query=*&limit=1"
+    page, search = "/select/vmui/", f"{site.operators_url}/select/logsql/query?query=*&limit=1"
     with people.browser(site) as client:
         user = people.new_user()
         assert people.sign_up(client, user)
@@ -175,7 +175,11 @@ def test_only_operators_search_logs_in_a_browser(site: Site) -> None:
         assert client.get(page, follow_redirects=True).status_code == httpx.codes.FORBIDDEN
         people.give_role(site, user, "freehold-read")
         shown = client.get(page, follow_redirects=True)
-        assert (shown.status_code, shown.url.path) == (httpx.codes.OK, page)
+        assert (shown.status_code, str(shown.url)) == (httpx.codes.OK, site.operators_url + page)
+        # A script of the site gets neither an answer, nor a login code with which it could open a session.
+        assert client.get(search, headers={"Origin": site.url}).status_code == httpx.codes.FORBIDDEN
+        login = client.get(f"{site.operators_url}/select/oauth2/start").headers["Location"]
+        assert client.get(f"{login}&response_mode=form_post").status_code == httpx.codes.FORBIDDEN
         assert json.loads(client.get(search).text)["host"] in site.addresses
         for path in ("/insert/jsonline", "/delete/run_task?filter=*", "/internal/force_flush", "/flags"):
-            assert client.post(path).status_code == httpx.codes.NOT_FOUND
+            assert client.post(site.operators_url + path).status_code == httpx.codes.NOT_FOUND
