@@ -366,7 +366,8 @@ def _add_alerts(status: Status, answers: Answers) -> None:
     seen = list(_each(answers, "alerts"))
     silent = [host for host, answer in answers.items() if isinstance(answer.get("alerts"), str)]
     if seen:
-        names = {f"{one['alertname']} {one.get('instance', '')}".strip() for alerts in seen for one in alerts}
+        keys = ("alertname", "service", "instance")
+        names = {" ".join(one[key] for key in keys if key in one) for alerts in seen for one in alerts}
         status.alerts = sorted(names - {HEARTBEAT})
     if silent or not seen:
         status.problems.append(f"Prometheus: no answer from {', '.join(silent) or 'any host'}")
