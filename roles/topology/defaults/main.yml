@@ -23,7 +23,11 @@ topology_bgp_address: ""
 topology_elastic_ip: "freehold-{{ inventory_dir | basename }}-edge"
 topology_url: "https://{{ topology_vip }}"
 topology_issuer: "{{ topology_url }}/auth/realms/freehold"
-topology_operators_url: "{{ topology_url }}"
+topology_operators_url: >-
+  https://{{ topology_url | urlsplit('hostname') }}:{{ (topology_ports | freehold.platform.with_ports).operators }}
+topology_operators_port: >-
+  {{ (topology_ports | freehold.platform.with_ports).operators | int
+     if topology_operators_url | urlsplit('hostname') == topology_url | urlsplit('hostname') else 0 }}
 
 topology_state_dir: ""
 
@@ -127,9 +131,9 @@ topology_grafana_hosts: >-
 topology_host_services: >-
   {{ [{'name': 'identity', 'hosts': 'identity', 'port': 8080,
        'health': '/auth/health/ready', 'health_port': 9000, 'metrics': '/auth/metrics',
-       'routes': [{'path': topology_issuer | urlsplit('path') ~ '/', 'timeout_ms': 10000},
+       'routes': [{'path': topology_issuer | urlsplit('path') ~ '/', 'timeout_ms': 10000, 'retry_timeouts': true},
                   {'path': topology_issuer | urlsplit('path') ~ '/login-actions/', 'timeout_ms': 25000},
-                  {'path': '/auth/resources/', 'timeout_ms': 5000}]}]
+                  {'path': '/auth/resources/', 'timeout_ms': 5000, 'retry_timeouts': true}]}]
      + ([{'name': 'grafana', 'hosts': 'grafana', 'port': 3000,
           'health': '/grafana/api/health', 'health_port': 3000, 'sticky': true,
           'routes': [{'path': '/grafana', 'timeout_ms': 30000}]}] if topology_grafana_hosts else [])
