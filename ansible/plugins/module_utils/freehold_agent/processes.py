@@ -14,6 +14,14 @@ class FailedError(OSError):
     """A failure, with a message for the operator."""
 
 
+def ending(status: int) -> str:
+    """Return how a program has ended, from the return code of subprocess."""
+    if status >= 0:
+        return f"failed with status {status}"
+    cause = ", as when the memory runs out" if status == -signal.SIGKILL else f" ({signal.strsignal(-status)})"
+    return f"was killed by signal {-status}{cause}"
+
+
 def run(*command: str, stdin: str = "", check: bool = True, **options: Any) -> str:  # noqa: ANN401
     """Return what a command printed; raise FailedError if it fails. `options` are those of subprocess.run."""
     try:
@@ -21,7 +29,8 @@ def run(*command: str, stdin: str = "", check: bool = True, **options: Any) -> s
     except subprocess.TimeoutExpired as error:
         raise FailedError(str(error)) from error
     if check and done.returncode:
-        raise FailedError(f"{' '.join(command):.120} failed: {(done.stderr or done.stdout).strip()[-2000:]}")
+        said = (done.stderr or done.stdout).strip()[-2000:]
+        raise FailedError(f"{' '.join(command):.120} {ending(done.returncode)}: {said}".rstrip(": "))
     return str(done.stdout).strip()
 
 

@@ -13,6 +13,8 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
+from ..processes import ending
+
 CONFIG, STATE = Path("/etc/freehold/backup"), Path("/var/lib/freehold-backup")
 # Exists during a disaster recovery. A backup would replace good data at the off-site storage with what is here so far.
 RECOVERING = STATE / "recovering"
@@ -51,7 +53,9 @@ def run(*command: object, as_postgres: bool = False, stdin: str = "", env: dict[
         env=_environment(home) | (env or {}),
     )
     if done.returncode:
-        raise BackupError(f"{command[0]}: {last_lines(done.stdout + done.stderr)}")
+        raise BackupError(
+            f"{command[0]} {ending(done.returncode)}: {last_lines(done.stdout + done.stderr)}".rstrip(": ")
+        )
     return done.stdout.strip()
 
 
@@ -114,10 +118,10 @@ def rclone_for_operator(*words: str) -> int:
     return subprocess.run([*_RCLONE, *words], check=False, env=_environment("/root") | _rclone_environment()).returncode
 
 
-def names(folder: str) -> list[str]:
+def names(folder: str, *options: str) -> list[str]:
     """Return the sorted names in a folder of a place; none if the folder does not exist."""
     try:
-        return sorted(name.rstrip("/") for name in rclone("lsf", folder).splitlines())
+        return sorted(name.rstrip("/") for name in rclone("lsf", *options, folder).splitlines())
     except BackupError as error:
         if "directory not found" in str(error):
             return []

@@ -12,6 +12,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
+from ..processes import ending
 from ..waiting import wait_for
 from . import files
 from .host import OFFSITE, STATE, BackupError, locked, names, rclone, run, settings
@@ -99,7 +100,7 @@ def _served(snapshot: str) -> Iterator[str]:
             try:
                 wait_for(lambda: _has_loaded(socket) or process.poll() is not None, math.inf, 0.1)
                 if process.returncode is not None:
-                    raise BackupError(f"{snapshot} cannot be loaded.")
+                    raise BackupError(f"{snapshot} cannot be loaded: Valkey {ending(process.returncode)}.")
                 yield socket
             finally:
                 process.kill()

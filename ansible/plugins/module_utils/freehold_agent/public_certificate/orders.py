@@ -8,6 +8,7 @@ import subprocess
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from ..processes import ending
 from .certificates import Certificate
 from .settings import Settings
 
@@ -53,4 +54,4 @@ def _run(command: list[str], seconds: int) -> None:
     # `timeout` also ends the programs that the client has started.
     status = subprocess.run(["timeout", "--kill-after=10", str(seconds), *command], check=False).returncode
     if status:
-        raise OSError(f"{command[0]} ended with status {status}")
+        raise OSError(f"{command[0]} {ending(status)}")

@@ -12,7 +12,7 @@ from datetime import datetime
 from pathlib import Path
 from typing import Any
 
-from ..processes import FailedError
+from ..processes import FailedError, ending
 
 NO_REPOSITORY, WRONG_PASSWORD = 10, 12
 # A file that is deleted during a backup cannot be read.
@@ -103,7 +103,8 @@ class Bucket:
         if done.returncode or (words[0] in ("snapshots", "tag") and LEFT_OUT.search(done.stderr)):
             kinds = {NO_REPOSITORY: NoRepositoryError, WRONG_PASSWORD: WrongPasswordError}
             kind = kinds.get(done.returncode, FailedError)
-            raise kind(f"restic {words[0]}: {' '.join(done.stderr.split())[-1000:]}")
+            how = ending(done.returncode) if done.returncode else "left something out"
+            raise kind(f"restic {words[0]} {how}: {' '.join(done.stderr.split())[-1000:]}".rstrip(": "))
         return done.stdout
 
     def _key_of(self, password: str) -> str:
