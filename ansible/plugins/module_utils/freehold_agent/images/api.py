@@ -10,6 +10,7 @@ from http import HTTPStatus
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
 from typing import Any
 
+from ..disks import require_room
 from ..web import client_tls
 from .storage import Image, Storage, blobs_of
 
@@ -94,7 +95,8 @@ class OwnRegistry(Registry):
         return lacking
 
     def add_blob(self, repository: str, digest: str, size: int, chunks: Iterable[bytes]) -> None:
-        """Store a blob. The registry checks its digest."""
+        """Store a blob, if the disk has room. The registry checks its digest."""
+        require_room(self.storage.folder, size)
         place = self._ask("POST", f"/v2/{repository}/blobs/uploads/")
         headers = {"Content-Type": "application/octet-stream", "Content-Length": str(size)}
         self._ask("PUT", f"{place}&digest={digest}", chunks, headers)

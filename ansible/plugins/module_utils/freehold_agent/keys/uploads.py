@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import json
 import re
-import shutil
 import sys
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from ..disks import require_room
 from ..images.api import MANIFEST, OwnRegistry, RefusedError
 from ..images.storage import COMPRESSIONS, LAYER, Image, Storage
 
@@ -17,8 +17,6 @@ CONFIG = "application/vnd.oci.image.config.v1+json"
 LAYERS = (LAYER, *(LAYER + one for one in COMPRESSIONS.values()))
 # Other programs read manifests and configurations into memory.
 MAX_DOCUMENT_BYTES = 1 << 20
-# The disk is also that of the databases.
-FREE_GB = 2
 # A blob takes several files and folders, however small it is.
 MIN_BYTES = 1 << 16
 
@@ -71,8 +69,6 @@ class KeyRegistry(OwnRegistry):
                 f"the images of this key can have {self._max_gb} GB. Raise its `max_gb`, or wait three days until old "
                 "images are removed"
             )
-        if shutil.disk_usage(self._own.folder).free - size < FREE_GB << 30:
-            raise RefusedError(f"less than {FREE_GB} GB of the disk would stay free")
 
     def add_blob(self, repository: str, digest: str, size: int, chunks: Iterable[bytes]) -> None:
         """Store a blob, if there is room."""
@@ -89,6 +85,7 @@ class KeyRegistry(OwnRegistry):
             raise RefusedError("a key can only send the manifest of one image, after all its parts")
         if not self._own.holds(image):
             self._require_room(MIN_BYTES)
+            require_room(self._own.folder, MIN_BYTES)
         super().add_manifest(image, data)
 
     def _plain(self, given: Mapping[str, Any]) -> bytes:
