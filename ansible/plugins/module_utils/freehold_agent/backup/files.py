@@ -13,12 +13,15 @@ from contextlib import contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from . import restic_copy
 from .host import CONFIG, OFFSITE, STATE, BackupError, names, rclone, run, settings
 
 REGISTRY = Path("/var/lib/docker-registry")
 REMOVED = Path("/var/lib/freehold-removed-images")
 STAMP = "%Y%m%dT%H%M%SZ"
 CONTROLLER = STATE / "controller"
+# The buckets with the backups of volumes start like this.
+OF_VOLUMES = "volume-"
 # The rest of RabbitMQ's export describes the old cluster itself.
 DEFINITIONS = ("vhosts", "users", "permissions", "policies", "queues", "exchanges", "bindings")
 
@@ -44,6 +47,10 @@ def etcdctl(*words: object, stdin: str = "") -> str:
     etcd = settings()["etcd"]
     options = ["--dial-timeout=10s", "--command-timeout=120s"]
     return _on_any([["etcdctl", f"--endpoints={url}", *options, *words] for url in etcd["urls"]], stdin, **etcd["env"])
+
+
+def _pairs(folder: str) -> list[dict[str, str]]:
+    return list(json.loads(etcdctl("get", "--prefix", f"/freehold/{folder}", "--write-out=json")).get("kvs", []))
 
 
 def _definitions(*options: object) -> str:
@@ -73,8 +80,9 @@ def back_up_platform(place: str) -> None:
         folder, archive = Path(temporary, "platform"), Path(temporary, "platform.tar.gz")
         folder.mkdir()
         etcdctl("snapshot", "save", folder / "etcd.db")
-        record = etcdctl("get", "--prefix", "/freehold/services/", "--write-out=json")
-        (folder / "services.json").write_text(record, encoding="utf-8")
+        # These notes show from which name each image of a Compose project came, so that a deploy keeps it.
+        notes = (one for one in _pairs("releases/applied/") if base64.b64decode(one["key"]).endswith(b"/sources"))
+        (folder / "services.json").write_text(json.dumps({"kvs": [*_pairs("services/"), *notes]}), encoding="utf-8")
         if settings()["rabbitmq"]["urls"]:
             _definitions("--output", folder / "rabbitmq.json")
         with tarfile.open(archive, "w:gz") as packed:
@@ -103,9 +111,12 @@ def back_up_objects(place: str) -> None:
     """Mirror the buckets, and keep what was deleted or replaced since the last time. One failure stops no other."""
     errors = []
     for name in settings()["buckets"]:
-        kept = f"--backup-dir={place}:replaced/{stamp()}/{name}"
+        source, target, kept = f"bucket-{name}:{name}", f"{place}:objects/{name}", f"{place}:replaced/{stamp()}/{name}"
         try:
-            rclone("sync", kept, f"bucket-{name}:{name}", f"{place}:objects/{name}")
+            if name.startswith(OF_VOLUMES):
+                restic_copy.mirror(source, target, kept)
+            else:
+                rclone("sync", f"--backup-dir={kept}", source, target)
         except BackupError as error:
             errors.append(f"{name}: {error}")
     try:  # also after a failure, whose cause may be that the place is full

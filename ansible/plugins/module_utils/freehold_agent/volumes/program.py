@@ -19,12 +19,12 @@ import signal
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
-from .. import files
+from .. import disks, files
 from ..processes import FailedError, exit_on, run, succeeds
 from ..services.host import VOLUME_SETTINGS, VOLUMES, open_volumes
 from .bucket import Bucket, Snapshot
@@ -131,34 +131,17 @@ class Volume:
         run("sync", str(self.home))  # or a power cut would open it again
         return replicas
 
-    def _steady_draft(self, seconds: float | None = None) -> str:
-        """Upload the folder, and return the draft unless a file has changed meanwhile."""
-        (began := self.home / "began").touch()
-        time.sleep(0.05)  # the clock of files moves in steps
-        draft = self.bucket.draft(self.data, seconds)
+    def has_changed(self) -> bool:
+        """Return whether a file has changed since `began` was touched."""
         # find fails if a folder is deleted while it searches, which is a change too.
-        found = subprocess.run(
-            ["find", self.data, "-cnewer", began, "-print", "-quit"], capture_output=True, check=False
-        )
-        return "" if found.returncode or found.stdout else draft
+        command = ["find", str(self.data), "-cnewer", str(self.home / "began"), "-print", "-quit"]
+        found = subprocess.run(command, capture_output=True, check=False)
+        return bool(found.returncode or found.stdout)
 
     def back_up(self, *, is_last: bool = False) -> None:
-        """Add a backup of all files at one moment. Containers that keep writing are paused to upload their changes."""
-        self.check_current()
-        self.bucket.claim()
-        if not (draft := self._steady_draft()):
-            (self.home / "paused").touch()
-            try:
-                self.freeze(True)
-                draft = self._steady_draft(MAX_PAUSE_SECONDS)
-            finally:
-                self.freeze(False)
-        if not draft:
-            raise FailedError(
-                f"The volume {self.name} has a file that cannot be read, or that another program changes."
-            )
-        self.bucket.confirm(draft, self.copy, is_last=is_last)
-        (self.home / "backed-up").touch()
+        """Add a backup of all files at one moment."""
+        for error in Backup([self]).make(is_last=is_last).values():
+            raise error
 
     def _check_room(self, snapshot: Snapshot) -> None:
         needed, free = self.bucket.least_bytes(snapshot) // 2**20, shutil.disk_usage(self.home).free // 2**20
@@ -178,7 +161,8 @@ class Volume:
             return folder
         folder.chmod(0o777)  # unless the image has the folder, with an owner and a mode
         image = f"{self.settings['registry']}/{self.settings['image']}"
-        run("podman", "pull", "--quiet", image)
+        if not succeeds("podman", "image", "exists", image):
+            disks.pull(image)
         root = Path(run("podman", "image", "mount", image))
         try:
             source = Path(f"{root}{self.settings['folder']}").resolve()
@@ -207,6 +191,62 @@ class Volume:
         for done in ("backed-up", "checked"):
             (self.home / done).touch()
         return aside
+
+
+class Backup:
+    """A backup of several volumes at one moment. If one of them fails, the others still get theirs."""
+
+    def __init__(self, volumes: Sequence[Volume]) -> None:
+        self._volumes = volumes
+        self._errors: dict[Volume, FailedError] = {}
+        self._drafts: dict[Volume, str] = {}
+
+    @property
+    def _left(self) -> list[Volume]:
+        return [one for one in self._volumes if one not in self._errors]
+
+    @contextmanager
+    def _trying(self, volume: Volume) -> Iterator[None]:
+        try:
+            yield
+        except FailedError as error:
+            self._errors[volume] = error
+
+    def _draft(self, seconds: float | None = None) -> list[Volume]:
+        """Upload the folders, and return those in which a file has changed since the first upload began."""
+        for one in self._left:
+            (one.home / "began").touch()
+        time.sleep(0.05)  # the clock of files moves in steps
+        for one in self._left:
+            with self._trying(one):
+                self._drafts[one] = one.bucket.draft(one.data, seconds)
+        return [one for one in self._left if not self._drafts[one] or one.has_changed()]
+
+    def _draft_paused(self) -> None:
+        with ExitStack() as pause:
+            for one in self._left:
+                (one.home / "paused").touch()
+                pause.callback(one.freeze, False)
+                with self._trying(one):
+                    one.freeze(True)
+            for one in self._draft(MAX_PAUSE_SECONDS):
+                self._errors[one] = FailedError(
+                    f"The volume {one.name} has a file that cannot be read, or that another program changes."
+                )
+
+    def make(self, *, is_last: bool = False) -> dict[Volume, FailedError]:
+        """Return the failures. Containers that keep writing are paused once, to upload their changes."""
+        for one in self._volumes:
+            with self._trying(one):
+                one.check_current()
+                one.bucket.claim()
+        if self._draft():
+            self._draft_paused()
+        for one in self._left:
+            with self._trying(one):
+                one.bucket.confirm(self._drafts[one], one.copy, is_last=is_last)
+                (one.home / "backed-up").touch()
+        return self._errors
 
 
 def _done_at(name: str) -> float:
@@ -293,40 +333,69 @@ def _tidy_if_due(volume: Volume) -> None:
         (volume.home / "checked").touch()
 
 
-def _back_up_if_due(volume: Volume) -> None:
+def _is_due(volume: Volume) -> bool:
     # It may have moved while this host, or only its network, was down.
     if not volume.check_current():
         (volume.home / "backed-up").unlink(missing_ok=True)  # the bucket was emptied
     # If a pause was in vain, the next one waits just as long.
     age = time.time() - max(_changed_at(volume.home / name) for name in ("backed-up", "paused"))
-    if age > int(volume.settings["minutes"]) * 60:
+    return age > int(volume.settings["minutes"]) * 60
+
+
+def _back_up_if_due(volumes: Sequence[Volume]) -> dict[Volume, FailedError]:
+    errors: dict[Volume, FailedError] = {}
+    is_due = False
+    for one in volumes:
         try:
-            volume.back_up()
-        except FailedError:
-            with suppress(FailedError):  # the backup's error says more
-                _tidy_if_due(volume)  # a failed backup has uploaded files too
-            raise
-        _tidy_if_due(volume)
+            is_due |= _is_due(one)
+        except FailedError as error:
+            errors[one] = error
+    if is_due:
+        errors |= Backup(current := [one for one in volumes if one not in errors]).make()
+        for one in current:  # a failed backup has uploaded files too
+            try:
+                _tidy_if_due(one)
+            except FailedError as error:
+                errors.setdefault(one, error)  # the backup's error says more
+    return errors
+
+
+def _groups() -> list[list[Volume]]:
+    """Return the open volumes. Those that share a service are together, since its files can depend on each other."""
+    groups: list[list[Volume]] = []
+    for volume in map(Volume, open_volumes()):
+        services = set(volume.settings["services"])
+        joined = [group for group in groups if any(services.intersection(one.settings["services"]) for one in group)]
+        members = sorted([volume, *(one for group in joined for one in group)], key=lambda one: one.name)
+        groups = [*(group for group in groups if group not in joined), members]
+    return groups
+
+
+def _back_up_group(group: Sequence[Volume], how: str) -> dict[Volume, FailedError]:
+    with ExitStack() as locks:
+        for one in group:
+            locks.enter_context(one.locked())
+        volumes = [one for one in group if one.is_open]
+        if how == "due":
+            return _back_up_if_due(volumes)
+        for one in volumes if how == "stop" else ():
+            one.stop()
+        errors = Backup(volumes).make()
+    print("".join(f"{one.name}\n" for one in volumes if one not in errors), end="")
+    return errors
 
 
 def back_up(how: str = "") -> None:
     """Print the name of each volume that it has backed up, unless `how` is `due`. One failure stops no other."""
-    errors = []
-    for volume in map(Volume, open_volumes()):
+    errors: dict[Volume, FailedError] = {}
+    for group in _groups():
         try:
-            with volume.locked():
-                if how == "due" and volume.is_open:
-                    _back_up_if_due(volume)
-                elif volume.is_open:
-                    if how == "stop":
-                        volume.stop()
-                    volume.back_up()
-                    print(volume.name)
+            errors |= _back_up_group(group, how)
         except FailedError as error:
-            errors.append(f"{volume.name}: {error}")
+            errors |= dict.fromkeys(group, error)
     _publish()
     if errors:
-        raise FailedError("\n".join(errors))
+        raise FailedError("\n".join(f"{one.name}: {error}" for one, error in errors.items()))
 
 
 def restore(name: str, to: str) -> None:
