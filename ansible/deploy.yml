@@ -74,6 +74,7 @@
         - name: Ask the archive or the registry
           freehold.platform.image_digests:
             services: ["{{ __deploy_asked }}"]
+            entries: "{{ __deploy_named }}"
             machines: >-
               {{ groups['app'] | map('extract', hostvars, ['ansible_facts', 'architecture']) | map('default', '') }}
             registry: "{{ (groups['registry'] | intersect(ansible_play_hosts) | sort or groups['registry'])[0] }}"

@@ -2,7 +2,8 @@
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import NamedTuple
+from pathlib import PurePosixPath
+from typing import Any, NamedTuple
 
 from freehold.model import forms
 
@@ -14,6 +15,8 @@ _NAME = "[a-z]([a-z0-9-]{0,38}[a-z0-9])?"
 _FOLDER = r"(?!/(proc|sys|dev|run/secrets)(/|:|$))(/(?!\.+(/|:|\s*$))[A-Za-z0-9_.+@-]+( +[A-Za-z0-9_.+@-]+)*)+/?"
 _MOUNT = rf"\s*(?P<name>{_NAME}):(?P<folder>{_FOLDER})(:(?P<mode>ro|rw))?\s*"
 _OUTSIDE = "outside of /proc, /sys, /dev and /run/secrets"
+# Images declare these folders as volumes for speed.
+_DISPOSABLE = re.compile(r"(/var)?/run(/.*)?|/var/(cache|log)(/.*)?|.*/(te?mp|\.?cache|node_modules)")
 
 WRITABLE = forms.list_of(forms.text(_FOLDER, ""), f"folders such as [/var/cache], {_OUTSIDE}").but(verb="list")
 VOLUMES = forms.list_of(
@@ -42,6 +45,23 @@ def taken_twice(volumes: Iterable[str], writable: Iterable[str]) -> list[str]:
     own = [one.folder for one in mounts(volumes)]
     folders = [TEMPORARY, *(one.rstrip("/") for one in writable), *own]
     return sorted({one for one in own if folders.count(one) > 1})
+
+
+def is_disposable(folder: str) -> bool:
+    """Return whether a folder is known to have no files that must stay."""
+    return bool(_DISPOSABLE.fullmatch(folder))
+
+
+def unkept(declared: Iterable[str], entry: Mapping[str, Any]) -> list[str]:
+    """Return the folders of an image's VOLUME whose files a service would lose, although its entry does not say so."""
+    if entry.get("kind") in ("job", "task") or entry.get("is_job") or entry.get("task"):
+        return []
+    kept = {one.folder for one in mounts(entry.get("volumes") or [])}
+    kept |= {one.get("folder") for one in entry.get("files") or []}
+    given_up = [item.partition(":")[0] for item in entry.get("writable") or []]
+    # Podman covers a VOLUME inside a volume with an empty folder, so a volume above it keeps nothing.
+    folders = (one for one in map(PurePosixPath, declared) if not any(map(one.is_relative_to, given_up)))
+    return sorted(one for one in map(str, folders) if one not in kept and not is_disposable(one))
 
 
 def users(volumes: Mapping[str, Iterable[str]]) -> dict[str, list[str]]:

@@ -2,10 +2,12 @@
 
 import json
 import tarfile
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass
+from typing import Any
 
 from freehold.errors import UserError
+from freehold.model import volumes
 from freehold.model.images import FORMS, NAME, is_pinned, is_usable
 from freehold.service_data import image_files, image_sources
 
@@ -75,6 +77,36 @@ def resolve(image: str, archive: str, machines: Collection[str], is_held: Callab
     source = f"{place}@{parts['digest']}" if parts["digest"] else f"{place}:{parts['tag'] or 'latest'}"
     digest = _runnable(image, source, machines)
     return Resolved(f"{repository}@{digest}", f"{place}@{digest}")
+
+
+def declared_volumes(found: Resolved) -> list[str]:
+    """Return the folders that an image declares with VOLUME. Of several variants, one counts."""
+    digest = found.image.partition("@")[2]
+
+    def variant(manifest: bytes) -> str:
+        listed = json.loads(manifest).get("manifests", [])
+        return next((one["digest"] for one in listed if one.get("platform", {}).get("os", "linux") == "linux"), "")
+
+    if found.source.startswith("docker://"):
+        chosen = variant(image_sources.read(found.source)) or digest
+        config = image_sources.read(f"{found.source.partition('@')[0]}@{chosen}", config=True)
+    else:
+        with image_files.archive(found.source) as archive:
+            manifest = image_files.read(archive, archive.top())
+            while chosen := variant(manifest):
+                manifest = image_files.read(archive, digest if digest.encode() in manifest else chosen)
+            config = image_files.read(archive, json.loads(manifest)["config"]["digest"])
+    return list((json.loads(config).get("config") or {}).get("Volumes") or ())
+
+
+def require_kept(declared: Collection[str], entry: Mapping[str, Any]) -> None:
+    """Raise UserError if a service would lose what it writes to a VOLUME of its image."""
+    if lost := volumes.unkept(declared, entry):
+        name = entry["name"]
+        raise UserError(
+            f"The image of {name} keeps files in {', '.join(lost)}, which would be lost when a container stops. Add "
+            f'`volumes: ["{name}:{lost[0]}"]` to its entry, or `writable: [{lost[0]}]` if they may be lost.'
+        )
 
 
 def saved_variant(image: str, archive: image_files.Archive, machines: Collection[str]) -> tuple[bytes, list[str]]:

@@ -4,12 +4,20 @@ import hashlib
 import io
 import json
 import tarfile
+from collections.abc import Sequence
 from pathlib import Path
 
 OCI = "application/vnd.oci.image"
 
 
-def write(file: Path, *architectures: str, prefix: str = "", lacking: str = "", layer: bytes = b"") -> str:
+def write(
+    file: Path,
+    *architectures: str,
+    prefix: str = "",
+    lacking: str = "",
+    layer: bytes = b"",
+    volumes: Sequence[str] = (),
+) -> str:
     """Write an image with a variant for each architecture, and return its path. `lacking` is only listed."""
     with tarfile.open(file, "w") as archive:
 
@@ -35,7 +43,8 @@ def write(file: Path, *architectures: str, prefix: str = "", lacking: str = "", 
             platform = {"os": "linux", "architecture": name}
             # Each archive has images that no registry has seen.
             rootfs = {"type": "layers", "diff_ids": [one["digest"] for one in layers]}
-            config = add("config", {**platform, "author": str(file), "rootfs": rootfs})
+            declared = {"config": {"Volumes": {one: {} for one in volumes}}} if volumes else {}
+            config = add("config", {**platform, **declared, "author": str(file), "rootfs": rootfs})
             manifest = add("manifest", {"config": config, "layers": layers}, is_kept=name != lacking)
             return manifest | {"platform": platform}
 
