@@ -58,6 +58,9 @@ class File(Section, frozen=True):
     """A folder above `path`. It then has only the files of this list, and none of the image."""
     variable: Annotated[str, forms.text("[A-Za-z_][A-Za-z0-9_.-]*", "the name of a variable").or_empty()] = ""
     """An environment variable of the command that gets its text too. Use it for a value with several lines."""
+    read_only: bool = False
+    """Whether a write to it, or to its `folder`, fails with `confinement: standard` too. Otherwise a container can
+    change its copy, and loses that when it stops."""
 
     @property
     def is_among_secrets(self) -> bool:

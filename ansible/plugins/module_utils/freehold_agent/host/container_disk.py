@@ -129,15 +129,19 @@ def move_names_to_disk(container: Configuration, root: Path) -> None:
             file.symlink_to(mount["source"])
 
 
-def deliver(container: Configuration, files: list[dict[str, str]], root: Path, mode: str) -> None:
-    """Mount a copy of each file, or of its folder. An entry point may then change it, or its owner."""
+def deliver(container: Configuration, files: list[dict[str, Any]], root: Path, mode: str) -> None:
+    """Mount a copy of each file, or of its folder. Unless it is `read_only`, an entry point may change it."""
     folder, copies = hidden_folder(root), {}
     for file in files:
         make_folder(str((copy := Path(f"{folder}{file['path']}")).parent))
         copy.write_bytes(base64.b64decode(file["base64"]))
         copy.chmod(int(file["mode"], 8))
         mounted = file["folder"] or file["path"]
-        copies[mounted] = _bind(Path(f"{folder}{mounted}"), mounted, mode)
+        copies[mounted] = _bind(Path(f"{folder}{mounted}"), mounted, "ro" if file.get("read_only") else mode)
+    for mount in container["mounts"]:  # in a read-only folder, the runtime may fail to create a mount point
+        is_inside = any(Path(one) in Path(mount["destination"]).parents for one in copies)
+        if is_inside and not Path(mount["source"]).is_file():
+            make_folder(f"{folder}{mount['destination']}")
     for path in folder.rglob("*"):
         os.chown(path, *owner(container))
     # A file can be in a volume, and a volume in a folder of files.
