@@ -1,12 +1,12 @@
-"""Build or pull the image of a service with Podman or Docker, and bring it to the registries."""
+"""Build the image of a service with Podman or Docker, or copy it from its registry, and bring it to the hosts."""
 
 import os
 import platform
 import re
-from collections.abc import Sequence
-from contextlib import suppress
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 from freehold.compose.build_context import files_of_variables
 from freehold.compose.service import Declared, Service, Source
@@ -15,13 +15,15 @@ from freehold.controller import engine
 from freehold.controller.progress import CommandError, Phase
 from freehold.errors import UserError
 from freehold.operations.deploys.publishing import Published, Target
-from freehold.service_data import image_names
+from freehold.service_data import image_names, image_sources
 
 # Podman gets a build argument with a secret in its own environment. With a name such as PATH or LD_PRELOAD, the file
 # would choose a program that runs on the controller.
 ADDRESS_NAME = re.compile(r"(UR[LI]S?|PROXY|REGISTRY|REPO|REPOSITORY|INDEX|MIRROR)\Z", re.IGNORECASE)
 PODMAN_NAME = re.compile(r"\A_?(BUILDAH|CONTAINERS?|PODMAN)_|ASKPASS")
 DOCKER_NAME = re.compile(r"\A(DOCKER|BUILDX|BUILDKIT|EXPERIMENTAL_BUILDKIT)_")
+# In the engine, the builds of all projects have this repository. They can contain secrets.
+BUILT = "freehold-compose/"
 
 
 @dataclass(frozen=True)
@@ -41,7 +43,9 @@ def source_of(service: Service, services: Sequence[Service]) -> Source:
     if builder is None:
         if not image:
             service.problems.append("It has no image. Set `image` or `build`.")
-        return Source(image, options=tuple(options), always_pull=service.fields.text("pull_policy") == "always")
+        if image.removeprefix("localhost/").startswith(BUILT):
+            service.problems.append(f"image: {image} is what a deploy has built for a project. Set `build` instead.")
+        return Source(image, options=tuple(options), pull_policy=service.fields.text("pull_policy"))
     build = builder.fields.below("build")
     if re.search("://|^git@", build.text("context")):
         service.problems.append("build: the context must be a folder on this machine. Clone the repository.")
@@ -73,33 +77,46 @@ def _hidden(source: Source) -> dict[str, str]:
     return {key: value for key, value in source.arguments if SECRET_NAME.search(key) or SECRET_VALUE.search(value)}
 
 
-def fetch(source: Source, name: str, architecture: str, current: Phase, log: Path) -> str:
-    """Build or pull an image for an architecture, unless the file names one. Return its name in the engine."""
-    try:
-        if source.context:
-            return _build(source, name, architecture, current, log)
-        return _pull(source, architecture, current, log)
-    except CommandError as error:
-        if "short-name" not in str(error):
-            raise
-        raise UserError(
-            f"{error}\nWrite the image's registry before its name, or set unqualified-search-registries in "
-            "~/.config/containers/registries.conf."
-        ) from None
+def recorded(source: Source, before: Mapping[str, Any]) -> Image | None:
+    """Return the image of the last deploy if the file names the same. `before` is what that deploy has noted.
 
-
-def publish(target: Target, project: str, local: str, current: Phase) -> Image:
-    """Bring an image of the engine to the registries."""
-    return _image(target.publish(project, local, current))
+    A tag can move, and each machine can have another image under it. That would change a database's version unasked.
+    """
+    if not source.image or source.image != before.get("pulled") or source.pull_policy in ("always", "never"):
+        return None
+    lines = [line.partition(" ") for line in before["declared"]]
+    volumes, ports = ([value for verb, _, value in lines if verb == wanted] for wanted in ("VOLUME", "EXPOSE"))
+    return _image(Published(before["image"], volumes, ports))
 
 
 def provide(target: Target, project: str, source: Source, name: str, current: Phase, *, log: Path) -> Image:
-    """Bring the image of a service to the registries. Only a build needs an engine."""
-    if source.context or engine.is_installed():
-        return publish(target, project, fetch(source, name, target.architecture(), current, log), current)
+    """Bring the image of a service to the registries. Only builds and names that no registry has need an engine."""
+    if source.context:
+        return _image(target.publish(project, _build(source, name, target.architecture(), current, log), current))
     if not all(f"linux/{target.architecture()}" in option for option in source.options):
         raise UserError(f"{name}: `platform` must be that of the hosts, linux/{target.architecture()}. Remove it.")
-    return _image(target.copy(project, image_names.qualified(source.image), current, again=source.always_pull))
+    if source.pull_policy != "never" and not source.image.startswith("localhost/"):
+        try:
+            return _image(target.copy(project, image_names.qualified(source.image), current))
+        except image_sources.UnreadableError:
+            if source.pull_policy == "always" or not _is_in_engine(source.image):
+                raise
+            current.announce(f"no registry offers {source.image}, so it takes the one on this machine")
+    elif not _is_in_engine(source.image):
+        raise UserError(f"{name}: {engine.program()} lacks the image {source.image}, or does not run. Build it first.")
+    return _image(target.publish(project, source.image, current))
+
+
+def _is_in_engine(image: str) -> bool:
+    """Return whether the engine has an image of this name. It would also take an ID, or the end of another name."""
+
+    def repository(name: str) -> str:
+        return image_names.qualified(re.sub(r"(:[\w.-]+)?(@.*)?$", "", name).removeprefix("localhost/"))
+
+    try:
+        return repository(image) in map(repository, engine.inspect(image).names)
+    except UserError:
+        return False
 
 
 def _image(found: Published) -> Image:
@@ -107,27 +124,29 @@ def _image(found: Published) -> Image:
     return Image(found.name, Declared(tuple(one.rstrip("/") for one in found.volumes), tuple(numbers)))
 
 
-def _options(source: Source, architecture: str, *, is_usual: bool) -> list[str]:
-    """Return the options with the hosts' platform. That is left out if possible, because it makes Podman pull."""
-    is_named = any(one.startswith("--platform=") for one in source.options)
-    return [*source.options, *([] if is_named or is_usual else [f"--platform=linux/{architecture}"])]
-
-
-def _is_native(architecture: str) -> bool:
-    return image_names.architecture(platform.machine()) == architecture
-
-
 def _build(source: Source, name: str, architecture: str, current: Phase, log: Path) -> str:
     assert source.context is not None
-    tag, hidden = f"localhost/freehold-compose/{name}", _hidden(source)
-    options = _options(source, architecture, is_usual=_is_native(architecture))
+    tag, hidden = f"localhost/{BUILT}{name}", _hidden(source)
+    options = list(source.options)
+    # The option is left out if possible, because it makes Podman pull.
+    is_native = image_names.architecture(platform.machine()) == architecture
+    if not is_native and not any(one.startswith("--platform=") for one in options):
+        options.append(f"--platform=linux/{architecture}")
     options += [f"--build-arg={key}" + ("" if key in hidden else f"={value}") for key, value in source.arguments]
     if (program := engine.program()) == engine.DOCKER:
         _check_for_docker(source.context, hidden)
         options = ["--pull" if one == "--pull-always" else one for one in options]
     else:
         options.append("--format=docker")  # in the OCI format, Podman ignores SHELL and ONBUILD
-    current.run([program, "build", f"--tag={tag}", *options, str(source.context)], log, env=os.environ | hidden)
+    try:
+        current.run([program, "build", f"--tag={tag}", *options, str(source.context)], log, env=os.environ | hidden)
+    except CommandError as error:
+        if "short-name" not in str(error):
+            raise
+        raise UserError(
+            f"{error}\nWrite the image's registry before its name, or set unqualified-search-registries in "
+            "~/.config/containers/registries.conf."
+        ) from None
     return tag
 
 
@@ -141,13 +160,3 @@ def _check_for_docker(context: Path, hidden: dict[str, str]) -> None:
     podmans, dockers = context / ".containerignore", context / ".dockerignore"
     if podmans.is_file() and not (dockers.is_file() and dockers.read_bytes() == podmans.read_bytes()):
         raise UserError(f"Docker does not read {podmans}, and would copy what it excludes. Rename it to .dockerignore.")
-
-
-def _pull(source: Source, architecture: str, current: Phase, log: Path) -> str:
-    has = ""
-    with suppress(UserError):  # if the engine does not run, the pull reports that
-        has = engine.inspect(source.image).architecture
-    if has != architecture or source.always_pull or source.options:
-        options = _options(source, architecture, is_usual=_is_native(architecture) and has in {"", architecture})
-        current.run([engine.program(), "pull", *options, source.image], log)
-    return source.image

@@ -24,7 +24,7 @@ class Source:
     context: Path | None = None
     options: tuple[str, ...] = ()
     arguments: tuple[tuple[str, str], ...] = ()
-    always_pull: bool = False
+    pull_policy: str = ""
     recipe: Path | None = None
 
 

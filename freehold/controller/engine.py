@@ -4,6 +4,7 @@ import json
 import os
 import shutil
 import subprocess
+from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
@@ -14,10 +15,11 @@ PODMAN, DOCKER = "podman", "docker"
 
 
 class Local(NamedTuple):
-    """An image that the engine has."""
+    """An image that the engine has, with its tags and digests."""
 
     id: str
     architecture: str
+    names: tuple[str, ...]
 
 
 def program() -> str:
@@ -27,11 +29,6 @@ def program() -> str:
             raise UserError(f"{VARIABLE} must be podman or docker, and that must be installed (it is {chosen}).")
         return chosen
     return next((name for name in (PODMAN, DOCKER) if shutil.which(name)), PODMAN)
-
-
-def is_installed() -> bool:
-    """Return whether this machine has an engine."""
-    return bool(shutil.which(program()))
 
 
 def _run(*words: str, stdout: int = subprocess.PIPE) -> bytes:
@@ -48,11 +45,20 @@ def _run(*words: str, stdout: int = subprocess.PIPE) -> bytes:
 def inspect(name: str) -> Local:
     """Return the image with this name or ID; raise UserError if the engine lacks it or does not run."""
     found = json.loads(_run("image", "inspect", "--", name))[0]
-    return Local(found["Id"], found.get("Architecture") or "")
+    names = (*(found.get("RepoTags") or ()), *(found.get("RepoDigests") or ()))
+    return Local(found["Id"], found.get("Architecture") or "", names)
 
 
-def save(image: Local, file: Path) -> None:
+def save(image: Local, file: Path, architecture: str) -> None:
     """Write an image to a file, with the layers as the engine has them."""
-    # Through the standard output, because a confined Docker, such as a snap, cannot write to hidden folders.
-    with file.open("wb") as target:
-        _run("save", image.id, stdout=target.fileno())
+
+    def write(*options: str) -> None:
+        # Through the standard output, because a confined Docker, such as a snap, cannot write to hidden folders.
+        with file.open("wb") as target:
+            _run("save", *options, image.id, stdout=target.fileno())
+
+    if program() == DOCKER:
+        # Docker would choose the variant for its own machine, even if it lacks that. Before 28, it has no such option.
+        with suppress(UserError):
+            return write(f"--platform=linux/{architecture}")
+    return write()

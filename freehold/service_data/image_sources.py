@@ -28,6 +28,10 @@ CRANE_CONDA = {
 }
 
 
+class UnreadableError(UserError):
+    """A registry lacks an image, refuses it, or does not answer."""
+
+
 def read(source: str, *, config: bool = False) -> bytes:
     """Return the manifest of an image, or its configuration."""
     if program := _skopeo():
@@ -38,10 +42,10 @@ def read(source: str, *, config: bool = False) -> bytes:
     try:
         done = subprocess.run(command, capture_output=True, timeout=SECONDS, check=False)
     except subprocess.TimeoutExpired:
-        raise UserError(f"{source} did not answer within {SECONDS} s.") from None
+        raise UnreadableError(f"{source} did not answer within {SECONDS} s.") from None
     if done.returncode:
         advice = f"Check its name. If it is private, run `docker login` or `{login}` on this machine."
-        raise UserError(f"Cannot read {source}. {advice}\n{done.stderr.decode(errors='replace').strip()}")
+        raise UnreadableError(f"Cannot read {source}. {advice}\n{done.stderr.decode(errors='replace').strip()}")
     return done.stdout
 
 

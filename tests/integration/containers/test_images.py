@@ -7,19 +7,22 @@ import subprocess
 import tempfile
 import uuid
 from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
 
-from freehold.compose import images
+from freehold.compose import deploy as compose_deploy
+from freehold.compose import images, sources
 from freehold.compose.service import Declared, Source
 from freehold.controller import engine, lines
 from freehold.controller.progress import Phase
 from freehold.errors import UserError
-from freehold.operations.deploys import publishing
+from freehold.operations.deploys import publishing, releases
 from freehold.service_data import image_files, image_names, image_sources
 from tests.integration.containers import registry_hosts
 from tests.integration.containers.registry_hosts import Host
+from tests.unit.compose.projects import Shop
 
 pytestmark = pytest.mark.slow("one minute", "applications")
 
@@ -30,6 +33,7 @@ RECIPE = f"FROM scratch\nLABEL test={NAME}\nCOPY large /\nVOLUME /data/\nEXPOSE 
 # No Docker engine runs where the tests do. This checks the command line, and lets Podman do the work.
 DOCKER = """#!/bin/sh
 case "$*" in *--format=docker* | *--pull-always*) exit 125 ;; esac
+echo "$@" >>"$0.log"
 exec {podman} "$@"
 """
 
@@ -109,23 +113,63 @@ def test_the_image_is_built_for_the_hosts(hosts: Hosts, source: Source) -> None:
     assert engine.inspect(TAG).architecture == image_names.architecture(machine)
 
 
-def test_an_image_of_a_registry_needs_neither_an_engine_nor_skopeo(
+@pytest.mark.parametrize("has_skopeo", [True, False])
+def test_an_image_of_a_registry_needs_no_engine(
+    hosts: Hosts, source: Source, monkeypatch: pytest.MonkeyPatch, *, has_skopeo: bool
+) -> None:
+    name = f"{hosts['b'].address}/vendor/database:1"
+    podman("build", f"--tag={TAG}", str(source.context))
+    podman("push", "--tls-verify=false", TAG, name)
+    (settings := image_files.scratch().with_name("registries.conf")).write_text(
+        f'[[registry]]\nlocation = "{hosts["b"].address}"\ninsecure = true\n', "utf-8"
+    )
+    monkeypatch.setenv("CONTAINERS_REGISTRIES_CONF", str(settings))
+    monkeypatch.delattr(engine, "_run")
+    if not has_skopeo:
+        monkeypatch.setattr(image_sources, "_skopeo", list)
+    found = deploy({"a": hosts["a"]}, Source(name))
+    assert (found.declared, hosts["a"].holds(found.name)) == (Declared(("/data",), (80,)), True)
+    assert image_names.declared_volumes(image_names.resolve(name, "", [], lambda _: False)) == ["/data/"]
+
+
+def test_the_engine_gives_only_what_no_registry_has_and_only_by_its_name(hosts: Hosts, source: Source) -> None:
+    podman("build", f"--tag={TAG}", f"--tag={(name := f'{hosts["b"].address}/{NAME}-own:1')}", str(source.context))
+    assert hosts["a"].holds(deploy(hosts, Source(name)).name)
+    with pytest.raises(UserError, match="Cannot read"):
+        deploy(hosts, Source(name, pull_policy="always"))
+    # Podman finds the build of a project by these too.
+    for other in (NAME, engine.inspect(TAG).id):
+        with pytest.raises(UserError, match="lacks the image"):
+            deploy(hosts, Source(other, pull_policy="never"))
+
+
+def test_an_unchanged_image_keeps_its_digest_until_the_file_asks_for_another(
     hosts: Hosts, source: Source, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def move_tag(code: str) -> None:
-        (tmp_path / "app/code").write_text(code, "utf-8")
-        podman("build", f"--tag={TAG}", str(source.context))
-        podman("push", "--tls-verify=false", TAG, name)
+    record, shop = releases.Record("a"), Shop(tmp_path / "shop")
 
-    name = f"{hosts['b'].address}/vendor/database:1"
-    monkeypatch.setattr(engine, "is_installed", lambda: False)
-    monkeypatch.setattr(image_sources, "_skopeo", list)
-    move_tag("1")
-    first = deploy({"a": hosts["a"]}, Source(name))
-    assert (first.declared, hosts["a"].holds(first.name)) == (Declared(("/data",), (80,)), True)
-    move_tag("2")
-    assert deploy({"a": hosts["a"]}, Source(name)) == first
-    assert deploy({"a": hosts["a"]}, Source(name, always_pull=True)) != first
+    @contextmanager
+    def opened(_: str) -> Iterator[publishing.Target]:
+        log_ins = registry_hosts.log_ins(hosts)
+        with lines.started(log_ins, publishing.MACHINE, 60) as app_hosts, registry_hosts.opened(hosts) as registries:
+            yield publishing.Target(registries, app_hosts)
+
+    def deployed(code: str, keys: str = "") -> images.Image:
+        (tmp_path / "app/code").write_text(code, "utf-8")
+        podman("build", f"--tag=localhost/{NAME}:1", f"--tag=localhost/{NAME}:2", str(source.context))
+        plan = shop.plan(f"db: {{{keys or f'image: localhost/{NAME}:1'}}}")
+        found, (service,) = compose_deploy._build_and_push("test", plan, tmp_path)["db"], plan.applications
+        service.entry["image"], service.declared = found.name, found.declared
+        record.applied.update(sources.noted(plan, {}))
+        return found
+
+    monkeypatch.setattr(publishing, "opened", opened)
+    monkeypatch.setattr(releases, "read", lambda _: record)
+    first = deployed("1")
+    assert deployed("2") == first
+    assert (updated := deployed("2", f"image: localhost/{NAME}:1, pull_policy: always")) != first
+    assert deployed("3") == updated
+    assert deployed("3", f"image: localhost/{NAME}:2") != updated
 
 
 def test_docker_gets_its_own_options(
@@ -137,6 +181,7 @@ def test_docker_gets_its_own_options(
     monkeypatch.setenv(engine.VARIABLE, "docker")
     built = deploy(hosts, Source(context=source.context, options=("--pull-always",)))
     assert deploy(hosts, Source(TAG)) == built
+    assert f"save --platform=linux/{engine.inspect(TAG).architecture} " in (tmp_path / "docker.log").read_text("utf-8")
     with pytest.raises(UserError, match="could be a setting of Docker"):
         deploy(hosts, Source(context=source.context, arguments=(("DOCKER_TOKEN", "1"),)))
     (tmp_path / "app/.containerignore").write_text(".env", "utf-8")
