@@ -1,9 +1,10 @@
-"""Tell what a mounted file or folder of this machine is: code, data, settings, or a part of the host."""
+"""Tell what a mounted file or folder of this machine is: data, settings, or a part of the host."""
 
 import re
+from contextlib import suppress
 from pathlib import Path
 
-from freehold.compose import build_context, files, mounts
+from freehold.compose import files, mounts
 from freehold.compose.mounts import Mount
 from freehold.compose.service import ONLY_LOCAL, Service
 
@@ -17,20 +18,19 @@ _FILE_NAME = re.compile(
     r"(?i)(\.(conf|cnf|cfg|ini|json|ya?ml|toml|xml|env|sh|sql|py|js|php|pem|crt|key|txt|template|db|sqlite3?|"
     r"properties)|(Caddy|Docker)file)$"
 )
-# Programs do not write to these.
+# Programs are known not to write to these files and folders. If one does, it gets an error.
 _ONLY_READ = re.compile(r"(?i)(\.(conf|cnf|sh|sql|py|js|rb|pem|crt|template)|Caddyfile)$")
+_ONLY_READ_FOLDER = re.compile(r"^/etc/(nginx|caddy|haproxy|mysql|prometheus|grafana/provisioning)(/|$)|\.d$")
 _DATABASE_FILE = re.compile(r"(?i)\.(db|sqlite3?)$")
 
 
-def is_code(service: Service, mount: Mount) -> bool:
-    """Return whether a mount only repeats what the build has copied into the image."""
-    context, recipe, source = service.source.context, service.source.recipe, service.path(mount.source)
-    if not context or not recipe or not source.is_relative_to(context) or not source.is_dir():
+def is_database(file: Path) -> bool:
+    """Return whether a file of this machine is a database of SQLite."""
+    if not _DATABASE_FILE.search(file.name) or not file.is_file():
         return False
-    if not all(map(service.document.boundary.is_open, (source, recipe))):
-        return False
-    is_copied = build_context.is_copied(source.relative_to(context), recipe, service.source.options)
-    return is_copied and (source == context or (files.is_too_large(source) and not is_data(service, mount)))
+    with suppress(OSError), file.open("rb") as opened:
+        return b"SQLite format 3\0".startswith(opened.read(16))
+    return True
 
 
 def is_of_host(service: Service, mount: Mount) -> bool:
@@ -59,7 +59,10 @@ def is_data(service: Service, mount: Mount) -> bool:
 
 
 def copies(service: Service, mount: Mount, writable: list[str]) -> list[files.File]:
-    """Return the files of a mount that is no data. A folder without files is added to `writable` instead."""
+    """Return the files of a mount that is no data. A folder without files is added to `writable` instead.
+
+    The copies are read-only. So if the mount is data after all, the program gets an error and loses nothing.
+    """
     source, shown = service.path(mount.source), mounts.shown(service, mount)
     is_open = service.document.boundary.is_open(source)
     if _DATABASE_FILE.search(mount.target) and not mount.is_read_only:
@@ -70,15 +73,31 @@ def copies(service: Service, mount: Mount, writable: list[str]) -> list[files.Fi
         service.notes.append(f"volumes: {shown} has no files, so {mount.target} gets none.")
         writable.append(mount.target)
     else:
-        is_new = mount.target not in (one.get("folder", one["path"]) for one in service.previous.get("files", []))
-        if is_open and is_new and not mount.is_read_only and not _SETTINGS.search(mount.target):
-            text = f"What it writes to {mount.target} is lost when it stops, because `{shown}` is only copied."
-            if source.is_dir():
-                service.questions.append(f"{text} Is that right? Otherwise mount a named volume.")
-            elif not _ONLY_READ.search(mount.source):
-                service.notes.append(f"volumes: {text}")
+        before = (one.get("folder", one["path"]) for one in service.previous.get("files", []) if one.get("read_only"))
+        if is_open and source.exists() and not mount.is_read_only and mount.target not in before:
+            _report_read_only(service, mount, is_folder=source.is_dir())
         return files.of_mount(service, mount)
     return []
+
+
+def _report_read_only(service: Service, mount: Mount, *, is_folder: bool) -> None:
+    if (_ONLY_READ_FOLDER if is_folder else _ONLY_READ).search(mount.target):
+        service.notes.append(f"volumes: {mount.target} is a read-only copy.")
+        return
+    folder = mount.target if is_folder else Path(mount.target).parent
+    service.questions.append(
+        f"Make {mount.target} a read-only copy of `{mounts.shown(service, mount)}`? If the program keeps data there, "
+        f"mount a named volume instead, such as `data:{folder}`. If its changes may be lost, set "
+        f"`x-freehold: {{writable: [{mount.target}]}}`."
+    )
+
+
+def is_copy(service: Service, mount: Mount) -> bool:
+    """Return whether a mount has files that a container can get as copies."""
+    source = service.path(mount.source)
+    if mount.kind != "bind" or is_of_host(service, mount) or not service.document.boundary.is_open(source):
+        return False
+    return (source.is_file() or bool(files.below(source))) and not files.is_too_large(source)
 
 
 def refuse(service: Service, mount: Mount) -> None:

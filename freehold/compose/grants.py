@@ -14,6 +14,7 @@ from freehold.compose.document import Document
 from freehold.compose.inventory import Inventory, whole_number
 from freehold.compose.record import Owner
 from freehold.compose.service import Service
+from freehold.model.container import DISK_MB
 from freehold.model.needs import OWN_KINDS
 from freehold.model.needs.bucket import VOLUME_PREFIX
 
@@ -125,7 +126,9 @@ class Reach:
         return f"{key}: {reason}. Change that, or grant it with the line below."
 
     def _over_quotas(self, entry: Mapping[str, Any]) -> Iterator[str]:
-        """Yield a message for each need that could take more disk space than the inventory's quotas allow."""
+        """Yield a message for each key that could take more disk space than the inventory's quotas allow."""
+        if size := whole_number(entry.get("disk_mb")):
+            yield from self._over("disk_mb", "disk_mb", size, f"{size} MiB")
         if (size := whole_number(entry.get("needs", {}).get("bucket", {}).get("quota_mb"))) is not None:
             what = f"{size} MiB" if size else "a bucket without a quota"
             yield from self._over("needs.bucket.quota_mb", "quota_mb", size, what)
@@ -135,7 +138,7 @@ class Reach:
 
     def _over(self, key: str, kind: str, wanted: int, what: str) -> list[str]:
         """Return the problem, unless the inventory's quota or a grant is large enough. 0 means no limit."""
-        quota = self._inventory.quotas.get(kind, 0)
+        quota = {"disk_mb": DISK_MB, **self._inventory.quotas}.get(kind, 0)
         limits = [one for one in (quota, *map(whole_number, self._granted(kind))) if one is not None]
         if 0 in limits or 0 < wanted <= max(limits):
             return []

@@ -1,20 +1,17 @@
 """Decide what each mount becomes: a volume for data, `files` for settings, or nothing."""
 
 import re
-from pathlib import Path, PurePosixPath
+from collections.abc import Sequence
+from pathlib import PurePosixPath
 
-from freehold.compose import binds, files, mounts, program_keys
-from freehold.compose.fields import Fields
+from freehold.compose import binds, code_mounts, files, mounts, program_keys, volume_names
 from freehold.compose.mounts import Mount
 from freehold.compose.project import Project
 from freehold.compose.service import Service
-from freehold.compose.texts import short_name, slug
-from freehold.model.volumes import GROUP, TEMPORARY
+from freehold.model.volumes import GROUP, TEMPORARY, is_disposable
 
 # Each container has its own, or needs none.
 _GIVEN = (TEMPORARY, "/dev/shm", "/etc/localtime", "/etc/timezone", "/dev/urandom", "/dev/random")  # noqa: S108
-# Images declare such folders as volumes for speed.
-_DISPOSABLE = re.compile(r"/(tmp|temp|run|cache|logs?)(/|$)")
 
 
 def fill(project: Project) -> None:
@@ -22,15 +19,12 @@ def fill(project: Project) -> None:
     found = [(one, mount) for one in project.applications for mount in mounts.of(one)]
     # A folder that one service writes is data for those that read it too.
     data = {mount.source for one, mount in found if mount.kind == "bind" and binds.is_data(one, mount)}
-    sources: dict[str, set[str]] = {}
-    for one in project.applications:
-        volumes = _fill(one, project, data)
-        for name, mount in volumes:
-            sources.setdefault(name, set()).add(
-                mounts.shown(one, mount) if mount.source else f"{one.key}:{mount.target}"
-            )
-    for alike in (sorted(one) for one in sources.values() if len(one) > 1):
-        project.problems.append(f"volumes: {' and '.join(alike)} would get the same name. Rename one of them.")
+    uses = [(one, mount) for one in project.applications for mount in _fill(one, project, data)]
+    names, existing = volume_names.choose(uses, project), volume_names.known(project)
+    for one, mount in uses:
+        one.entry.setdefault("volumes", []).append(f"{names[one, mount]}:{mount.target}{':ro' * mount.is_read_only}")
+        if names[one, mount] not in existing and (one, mount) in found:
+            _report_new(one, mount)
     for one, mount in found:
         outer = [
             (other, each) for other, each in found if each.source in data and mount.source.startswith(f"{each.source}/")
@@ -43,117 +37,122 @@ def fill(project: Project) -> None:
     _place(project)
 
 
-def _fill(service: Service, project: Project, data: set[str]) -> list[tuple[str, Mount]]:
-    """Add the keys to an entry, and return its volumes."""
-    writable = [folder.rstrip("/") for folder in service.extension.texts("writable")]
-    own = [one for one in mounts.of(service) if one.target not in (*_GIVEN, *writable)]
-    code = [one.target for one in own if one.kind == "bind" and binds.is_code(service, one)]
-    volumes, delivered = [], files.of_configs(service)
+def _fill(service: Service, project: Project, data: set[str]) -> list[Mount]:
+    """Add `writable` and `files` to an entry, and return the mounts that become volumes."""
+    # By folder, what the user lets the containers lose. An item can have a size.
+    given_up = {item.partition(":")[0].rstrip("/"): item.rstrip("/") for item in service.extension.texts("writable")}
+    every = mounts.of(service)
+    taken = {*_GIVEN, *given_up, *(one.target for one in every)}
+    own = [one for one in every if one.target not in (*_GIVEN, *given_up)]
+    code = [one.target for one in every if code_mounts.is_code(service, one)]
+    delivered, writable, copied = files.of_configs(service), [], set()
+    for mount in (one for one in every if one.target in given_up):
+        if mount.target not in code and mount.source not in data and binds.is_copy(service, mount):
+            delivered += files.of_mount(service, mount)
+            del given_up[mount.target]
+        elif mount.target in code and not service.fields.flag("read_only"):  # the container's disk takes it
+            del given_up[mount.target]
+    volumes = []
     for mount in own:
-        if mount.kind == "tmpfs" or _options(service, mount).text("type") == "tmpfs":
-            writable.append(mount.target)
+        if mount.kind == "tmpfs":
+            writable.append(mount.target + f":{mount.size_mb}" * bool(mount.size_mb))
         elif mount.target in code:
-            service.notes.append(
-                f"volumes: {mount.target} is not mounted. It has the code that the image was built with."
-            )
-        elif re.match("[A-Za-z]:", mount.target):
-            service.problems.append(
-                f"volumes: Compose reads {mount.target} as a Windows drive. Give the volume a longer key."
-            )
-        elif mount.kind == "volume" and mount.source:
-            volumes.append((_named(service, mount, project), mount))
+            service.notes.append(f"volumes: {mount.target} is not mounted. It has the code of the image.")
+            volumes += [] if mount.is_read_only else code_mounts.kept_below(service, mount, project, taken)
         elif mount.kind == "volume":
-            # Below mounted code, it only uncovers the image's files, such as node_modules.
-            if not any(map(PurePosixPath(mount.target).is_relative_to, code)):
-                volumes += _unnamed(service, mount.target)
+            volumes += _of_volume(service, mount, project, code)
         elif mount.kind != "bind" or binds.is_of_host(service, mount):
             binds.refuse(service, mount)
         elif mount.source in data:
-            volumes.append((_of_folder(service, mount), mount))
+            volumes.append(mount)
         else:
             delivered += binds.copies(service, mount, writable)
-    taken = {*_GIVEN, *writable, *(one.target for one in own)}
-    volumes += [pair for folder in _of_image(service) if folder not in taken for pair in _unnamed(service, folder)]
+            copied.add(mount.target)
+    taken |= {one.target for one in volumes}
+    volumes += [one for folder in _of_image(service, project, taken) for one in _unnamed(service, folder, project)]
+    _report_temporary(service, every)
+    items = files.items(service, delivered)
     keys = {
-        "volumes": [f"{name}:{mount.target}{':ro' * mount.is_read_only}" for name, mount in volumes],
-        "writable": [folder for folder in dict.fromkeys(writable) if folder != TEMPORARY],
-        "files": files.items(service, delivered),
+        "writable": [item for item in dict.fromkeys((*given_up.values(), *writable)) if item != TEMPORARY],
+        "files": [one | {"read_only": True} if one.get("folder", one["path"]) in copied else one for one in items],
     }
     service.entry |= {key: value for key, value in keys.items() if value}
     return volumes
 
 
-def _declaration(service: Service, mount: Mount) -> Fields:
-    return Fields(service.document.content, "").below("volumes").below(mount.source if mount.kind == "volume" else "")
-
-
-def _options(service: Service, mount: Mount) -> Fields:
-    return _declaration(service, mount).below("driver_opts")
-
-
-def _named(service: Service, mount: Mount, project: Project) -> str:
-    declared = _declaration(service, mount)
-    is_folder = _options(service, mount).text("type") in ("", "none", "bind")
-    is_local = is_folder and declared.text("driver") in ("", "local")
-    if mount.is_part or not is_local:
+def _of_volume(service: Service, mount: Mount, project: Project, code: Sequence[str]) -> list[Mount]:
+    """Return a mount of the type `volume`, unless it needs no volume."""
+    if re.match("[A-Za-z]:", mount.target):
+        service.problems.append(
+            f"volumes: Compose reads {mount.target} as a Windows drive. Give the volume a longer key."
+        )
+        return []
+    if not mount.source:
+        # Below mounted code, it usually only uncovers the image's files, such as .venv. A volume would miss updates.
+        folder = PurePosixPath(mount.target)
+        is_code = any(map(folder.is_relative_to, code)) and not code_mounts.DATA.fullmatch(folder.name)
+        return [] if is_code else _unnamed(service, mount.target, project)
+    declared = mounts.declaration(service, mount)
+    is_folder = declared.below("driver_opts").text("type") in ("", "none", "bind")
+    if mount.is_part or not is_folder or declared.text("driver") not in ("", "local"):
         service.problems.append(
             f"volumes: the platform creates {mount.source} as a folder of its own. Remove `driver`, `driver_opts` and "
             "`subpath`, and copy the files in after the deploy (docs/how-to/volumes.md)."
         )
-    name = slug(declared.text("name") or mount.source)
-    known = [item.partition(":")[0] for one in project.previous for item in one.get("volumes", [])]
-    known += [str(one.get("volume")) for one in project.inventory.grants if one["project"] == project.name]
-    is_whole = declared.text("name") or declared.flag("external")
-    if is_whole and name in known:
-        return name
-    return short_name(project.name, name.removeprefix(f"{project.name}-") if is_whole else name)
+    return [mount]
 
 
-def _unnamed(service: Service, folder: str) -> list[tuple[str, Mount]]:
+def _unnamed(service: Service, folder: str, project: Project) -> list[Mount]:
     """Return the volume for a folder that Docker would give each container, unless its files may be lost."""
-    kept = [(name := _name_of(service, folder), Mount("volume", "", folder))]
-    if f"{name}:{folder}" in service.previous.get("volumes", []):
-        return kept
-    if service.is_job or _DISPOSABLE.search(folder) or folder.endswith("/node_modules"):
+    if volume_names.had(service, mount := Mount("volume", "", folder), project):
+        return [mount]
+    if service.is_job or is_disposable(folder):
         return []
     if program_keys.count(service) > 1 or service.extension.values.keys() & {"replicas", "scaling"}:
-        service.notes.append(
-            f"Each replica has its own {folder}, and loses it when it stops. A named volume would stay."
+        service.problems.append(
+            f"volumes: each replica would lose the files in {folder} when it stops. Mount a named volume there. If "
+            f"they may be lost, set `x-freehold: {{writable: [{folder}]}}`."
         )
         return []
-    return kept
+    return [mount]
 
 
-def _name_of(service: Service, folder: str) -> str:
-    return short_name(service.project, service.name.removeprefix(service.project), folder)
+def _of_image(service: Service, project: Project, taken: set[str]) -> list[str]:
+    """Return the other folders that its image declares as volumes. Until it is built, the last deploy counts."""
+    before = (item.split(":")[1] for item in service.previous.get("volumes", []))
+    kept = [folder for folder in before if volume_names.had(service, Mount("volume", "", folder), project)]
+    return [folder for folder in (service.declared.volumes if service.declared else kept) if folder not in taken]
 
 
-def _of_image(service: Service) -> list[str]:
-    """Return the folders that its image declares as volumes. Until it is built, those of the last deploy count."""
-    before = [item.split(":")[:2] for item in service.previous.get("volumes", [])]
-    declared = service.declared.volumes if service.declared else None
-    return [folder for name, folder in before if name == _name_of(service, folder)] if declared is None else [*declared]
+def _report_temporary(service: Service, found: Sequence[Mount]) -> None:
+    for mount in (one for one in found if one.target == TEMPORARY and one.source and not service.previous):
+        service.questions.append(
+            f"Run without `{mounts.shown(service, mount)}` at {TEMPORARY}? Each container has its own {TEMPORARY}, and "
+            "loses it when it stops. To keep or share files, mount it at another folder."
+        )
 
 
-def _of_folder(service: Service, mount: Mount) -> str:
-    source = service.path(mount.source)
-    path, folder = Path(mount.source), service.document.parser.folder
-    # The start of a path outside the project differs between operators.
-    parts = path.relative_to(folder).parts if path.is_relative_to(folder) else path.parts[-2:]
-    name = short_name(service.project, *parts or ["folder"])
-    is_new = not any(item.startswith(f"{name}:") for item in service.previous.get("volumes", []))
-    if is_new and service.document.boundary.is_open(source) and files.below(source):
+def _report_new(service: Service, mount: Mount) -> None:
+    """Ask about a new volume that has files under Compose."""
+    copy_in = "copy them in after the deploy (docs/how-to/volumes.md)"
+    if mount.kind == "volume":
+        declared = mounts.declaration(service, mount)
+        if declared.flag("external") or declared.below("driver_opts").text("device"):
+            service.questions.append(
+                f"Start the external volume {mount.source} without the files that it has? If you need them, {copy_in}."
+            )
+        return
+    if service.document.boundary.is_open(source := service.path(mount.source)) and files.below(source):
         service.questions.append(
             f"Start {mounts.shown(service, mount)} as an empty volume, without the files that it has here? If they are "
-            "settings, mount it with `:ro`. If they are data, copy them in after the deploy (docs/how-to/volumes.md)."
+            f"settings, mount it with `:ro`. If they are data, {copy_in}."
         )
     # Under Compose the folder has the owner that it has on the host, which is often the reason for `user`.
-    if is_new and not mount.is_read_only and service.fields.text("user").partition(":")[0] not in ("", "0", "root"):
+    if not mount.is_read_only and service.fields.text("user").partition(":")[0] not in ("", "0", "root"):
         service.notes.append(
             "volumes: if the image has the mounted folder, a new volume gets its owner. If `user` cannot write there, "
             "remove that key, or run `chown` in a job."
         )
-    return name
 
 
 def _place(project: Project) -> None:

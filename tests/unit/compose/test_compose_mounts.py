@@ -110,7 +110,7 @@ def test_settings_become_files_and_their_secrets_go_to_the_vault(shop: Shop) -> 
 def test_mounted_code_is_left_out_if_the_image_has_it(shop: Shop, recipe: str, is_delivered: bool) -> None:
     shop.write({"app/Dockerfile": recipe, "app/main.py": ""})
     plan = shop.plan("web: {build: app, volumes: ['./app:/app']}")
-    assert ("files" in entries(plan)["web"], "is lost when it stops" in said(plan, "question")) == (is_delivered,) * 2
+    assert ("files" in entries(plan)["web"], "a read-only copy" in said(plan, "question")) == (is_delivered,) * 2
 
 
 @pytest.mark.parametrize(
@@ -162,12 +162,6 @@ def test_the_docker_socket_is_left_out_after_a_question(shop: Shop) -> None:
     plan = shop.plan(mounting("/var/run/docker.sock:/var/run/docker.sock"))
     assert "without the Docker socket?" in said(plan, "question")
     assert not entries(plan)["web"].keys() & {"volumes", "files"}
-
-
-@pytest.mark.parametrize(("name", "is_noted"), [("state.json", True), ("start.sh", False)])
-def test_only_a_file_that_a_program_may_change_gets_a_note(shop: Shop, name: str, *, is_noted: bool) -> None:
-    shop.write({name: "a"})
-    assert ("is lost" in said(shop.plan(mounting(f"./{name}:/app/{name}")), "note")) == is_noted
 
 
 @pytest.mark.parametrize(("user", "is_noted"), [("1000:1000", True), ("0:0", False)])
