@@ -1,9 +1,11 @@
 """`freehold deploy` for a Compose file: plan, ask, build and push, and roll out."""
 
+import json
 import os
 import sys
 from collections.abc import Sequence
 from pathlib import Path
+from typing import Any
 
 import rich_click as click
 
@@ -17,7 +19,7 @@ from freehold.controller.hints import hint
 from freehold.controller.progress import notes, phase
 from freehold.errors import UserError
 from freehold.locks import locked
-from freehold.operations.deploys import publishing
+from freehold.operations.deploys import publishing, releases
 from freehold.operations.platform import converge
 
 
@@ -118,12 +120,27 @@ def _publish_images(inventory: str, plan: Plan, state: Path) -> dict[str, images
 def _build_and_push(inventory: str, plan: Plan, state: Path) -> dict[str, images.Image]:
     """Services with the same source share one image."""
     pushed: dict[Source, images.Image] = {}
+    kept: dict[str, images.Image] = {}
     with publishing.opened(inventory) as target:
+        noted = _noted(inventory, plan, target)
         for one in plan.applications:
-            if one.source not in pushed:
+            if (image := images.recorded(one.source, noted.get(one.name, {}))) and target.registries.spread(image.name):
+                notes.print(f"{one.key} keeps its {one.source.image}. `pull_policy: always` updates it.")
+                kept[one.key] = image
+            elif one.source not in pushed:
                 with phase(f"image {one.name}") as current:
                     if one.source.context and engine.program() == engine.PODMAN:
                         prerequisites.ensure({"podman": "podman"}, current, state / "log/prerequisites.log")
                     log = state / f"log/image-{one.name}.log"
                     pushed[one.source] = images.provide(target, plan.project, one.source, one.name, current, log=log)
-    return {one.key: pushed[one.source] for one in plan.applications}
+    return {one.key: kept.get(one.key) or pushed[one.source] for one in plan.applications}
+
+
+def _noted(inventory: str, plan: Plan, target: publishing.Target) -> dict[str, Any]:
+    """Return what the last deploy has noted about the image of each service."""
+    if not any(one.source.image for one in plan.applications):
+        return {}
+    target.registries.check()
+    if not (found := releases.read(inventory)).host and plan.previous:
+        raise UserError(f"No app host shows which images run. Check `{hint('status', inventory=inventory)}`.")
+    return dict(json.loads(found.applied.get(plan.project + sources.SUFFIX, "{}")).get("services", {}))

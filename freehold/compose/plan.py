@@ -5,7 +5,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from freehold.compose import entries, mounts
+from freehold.compose import entries
 from freehold.compose.document import Document
 from freehold.compose.fields import Fields
 from freehold.compose.grants import SAMPLE_SHOP, Reach
@@ -13,7 +13,7 @@ from freehold.compose.inventory import Inventory
 from freehold.compose.project import TITLES, Project, Store
 from freehold.compose.record import Owner
 from freehold.compose.service import Declared, Service
-from freehold.compose.texts import short_name, slug
+from freehold.compose.texts import short_name
 from freehold.model.forms import NAME_PATTERN
 from freehold.model.services import text_problems
 
@@ -193,12 +193,9 @@ def _left_volumes(plan: Plan) -> list[str]:
 
 
 def _check_volumes(plan: Plan) -> None:
-    """Report volumes that get the same name, and those of the last deploy that no service mounts."""
+    """Ask about the volumes of the last deploy that no service mounts."""
     if left := _left_volumes(plan):
         plan.questions.append(f"Run without the volume {', '.join(left)}, which no service mounts? Its files stay.")
-    sources = {mount.source for one in plan.applications for mount in mounts.of(one) if mount.kind == "volume"}
-    if alike := sorted(one for one in sources if sum(slug(other) == slug(one) for other in sources) > 1):
-        plan.problems.append(f"volumes: {' and '.join(alike)} would get the same name. Rename one of them.")
 
 
 def _check_file(plan: Plan, document: Document) -> None:

@@ -130,9 +130,8 @@ def _publish(target: Target, rights: Rights, wanted: Mapping[str, Source], *, on
     for name, before in rights.sources["services"].items():
         if not (source := wanted.get(name)):
             found[name] = ""
-        elif source.image and source.image == before["pulled"] and not source.always_pull:
-            # Each job has an empty engine. It would update a database whenever its tag moves.
-            found[name] = before["image"]
+        elif kept := images.recorded(source, before):
+            found[name] = kept.name
         else:
             if source not in pushed:
                 with phase(f"image {name}") as current:

@@ -16,6 +16,7 @@ from ansible_collections.freehold.platform.plugins.filter.services import prefer
 from freehold.model.schedules import Schedule
 from freehold.model.section import Place, parse
 from freehold.model.tasks import RUNNER_MB
+from freehold.model.volumes import mounts
 from freehold.service_data.secret_versions import Secret, current
 
 UNITS = "/etc/systemd/system"
@@ -111,6 +112,7 @@ def _delivered(service: Mapping[str, Any], own: Mapping[str, Secret]) -> list[di
             "base64": base64.b64encode(one.data(secrets)).decode(),
         }
         | ({"variable": one.variable} if one.variable else {})
+        | ({"read_only": True} if one.read_only else {})
         for one in sorted(container.files, key=lambda one: one.path)
     ]
     content = json.dumps({"files": files}, indent=2) + "\n"
@@ -383,6 +385,7 @@ def release_leaders(services: list[dict[str, Any]], groups: dict[str, list[str]]
     return {
         "hosts": {one["name"]: preferred_hosts(one, groups) for one in services},
         "prepared": [one["name"] for one in services if _runs_once(one)],
+        "keep_files": [one["name"] for one in services if any(each.mode == "rw" for each in mounts(one["volumes"]))],
     }
 
 

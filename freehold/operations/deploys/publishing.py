@@ -58,17 +58,12 @@ class Target:
             self.registries.push(found.name, str(image))
             return found
 
-    def copy(self, repository: str, name: str, current: Phase, *, again: bool) -> Published:
-        """Make sure that the registries have an image of another registry, without an engine.
-
-        As with an engine, the name keeps its image when its tag moves, unless it is looked up `again`.
-        """
+    def copy(self, repository: str, name: str, current: Phase) -> Published:
+        """Make sure that the registries have the image that a name has now in another registry, without an engine."""
         with self._sending(current) as machines:
-            if not again and (last := self._last([repository, name, *machines], name)):
-                return last
             found = image_names.resolve(name, "", machines, lambda _: False)
             self.registries.push(image := f"{repository}@{found.image.partition('@')[2]}", found.source)
-            return _noted([repository, name, *machines], name, image, image_sources.read(found.source, config=True))
+            return _published(image, image_sources.read(found.source, config=True))
 
     @contextmanager
     def _sending(self, current: Phase) -> Iterator[list[str]]:
@@ -98,23 +93,22 @@ class Target:
             return last
         self.registries.check()
         with TemporaryDirectory(dir=image_files.scratch()) as folder:
-            engine.save(local, file := Path(folder, "image.tar"))
+            engine.save(local, file := Path(folder, "image.tar"), image_names.architecture(machines[0]))
             with image_files.archive(file) as archive:
                 config, layers = image_names.saved_variant(name, archive, machines)
                 image = self.registries.push_saved(repository, archive, config, layers)
-        return _noted(key, local.id, image, config)
+        files.replace(_note(key), json.dumps({local.id: asdict(found := _published(image, config))}))
+        return found
 
 
 def _note(key: Sequence[str]) -> Path:
     return image_files.scratch() / f"{hashlib.sha256(ascii(key).encode()).hexdigest()}.json"
 
 
-def _noted(key: Sequence[str], version: str, image: str, config: bytes) -> Published:
-    """Return an image with what its configuration declares, and keep that for the next deploy."""
+def _published(image: str, config: bytes) -> Published:
+    """Return an image with what its configuration declares."""
     settings = json.loads(config).get("config") or {}
-    found = Published(image, *(list(settings.get(name) or ()) for name in ("Volumes", "ExposedPorts")))
-    files.replace(_note(key), json.dumps({version: asdict(found)}))
-    return found
+    return Published(image, *(list(settings.get(name) or ()) for name in ("Volumes", "ExposedPorts")))
 
 
 @contextmanager

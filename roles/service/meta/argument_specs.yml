@@ -103,6 +103,9 @@ argument_specs:
           quota_mb:
             description: Maximum C(quota_mb) of each bucket, above C(swift_default_quota_mb). With 0, any is allowed.
             type: int
+          disk_mb:
+            description: Maximum C(disk_mb) of each service, above its default of 4096. With 0, any is allowed.
+            type: int
           queues:
             description: Maximum number of C(queues) of each need, above C(rabbitmq_max_queues). With 0, any is allowed.
             type: int

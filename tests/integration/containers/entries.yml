@@ -11,7 +11,7 @@
   disk_mb: 64
   shm_mb: 8
   volumes: ["uploads:/srv/my files"]
-  writable: [/my cache]
+  writable: [/my cache, /opt/locked/inner]
   needs: {postgres: {}}
   extra_hosts: {erp.example.com: 192.0.2.7}
   files:
@@ -20,6 +20,8 @@
     - {path: "/new, odd: folder/bytes", base64: AP8K}
     - {path: /etc/nginx/sites-enabled/a/b.conf, content: b, folder: /etc/nginx/sites-enabled}
     - {path: /srv/my files/in-volume, content: inside}
+    - {path: /opt/locked/a, content: a, folder: /opt/locked, read_only: true}
+    - {path: /opt/locked.json, content: a, read_only: true}
     - {path: /run/secrets/other-name, secret: KEY}
     - {path: /run/variables/MOTD, content: "two\nlines", variable: MOTD}
 - name: switch-user

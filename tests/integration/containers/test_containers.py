@@ -93,6 +93,13 @@ def test_a_standard_container_writes_anywhere_until_it_stops(host: Host) -> None
     assert host.inside("plain", "find / /fresh /var/lib/nginx -xdev -name tried; cat '/srv/my files/upload'") == "kept"
 
 
+def test_a_write_to_a_read_only_file_fails_instead_of_being_lost(host: Host) -> None:
+    start(host, "plain")
+    assert writable(host, "plain", "/opt/locked /opt/locked/inner") == "/opt/locked/inner"
+    with pytest.raises(LabError, match="Read-only file system"):
+        host.inside("plain", "echo b >/opt/locked.json")
+
+
 @pytest.mark.parametrize("file", ["/large", "/tmp/large", "/fresh/large", "/etc/hosts", "/etc/app.conf"])  # noqa: S108
 def test_it_cannot_write_more_than_its_disk_takes(host: Host, file: str) -> None:
     start(host, "plain")

@@ -1,6 +1,7 @@
 """A CI job releases its application with one secret, through real SSH servers and with the real Podman."""
 
 import fcntl
+import json
 import os
 import re
 import subprocess
@@ -135,6 +136,21 @@ def test_a_job_releases_its_project_in_the_order_of_a_deploy(job: Job) -> None:
     job.hosts.failure = "KeyError: 'SIGNING_KEY'"
     assert "KeyError: 'SIGNING_KEY'\nAll hosts have the previous image again." in job.run(status=1)
     assert board.image("shop-web") == second
+
+
+def test_a_failed_release_does_not_take_back_the_image_of_a_service_with_a_volume(job: Job) -> None:
+    for file in job.hosts.folder.glob("*/releases.json"):
+        file.write_text(json.dumps(json.loads(file.read_bytes()) | {"keep_files": ["shop-web"]}), "utf-8")
+    board = job.hosts.board
+    job.run()
+    first = board.image("shop-web")
+    # Then `freehold rollback` takes them back together.
+    assert board.history("shop-web")[-1]["at"] == board.history("shop-migrate")[-1]["at"]
+    job.change()
+    job.hosts.failure = "Table 'orders' is marked as crashed"
+    assert "shop-web keeps the new image" in job.run(status=1)
+    assert board.image("shop-web") != first == board.image("shop-migrate") == board.history("shop-web")[-1]["before"]
+    assert board.images(DECLARED) == dict.fromkeys(key_hosts.SERVICES, OLD)
 
 
 def test_other_changes_stop_the_job_unless_it_wants_only_the_images(job: Job) -> None:

@@ -32,7 +32,7 @@
   extra_hosts: {erp: 192.0.2.7}
   files:
     - {path: /etc/app/app.conf, content: text, mode: "0600", folder: /etc/app}
-    - {path: /etc/logo.png, base64: AAEC}
+    - {path: /etc/logo.png, base64: AAEC, read_only: true}
     - {path: /run/secrets/key, secret: KEY, variable: PEM}
   read_only: true
   cap_drop: [ALL]

@@ -55,7 +55,6 @@ def test_keys_are_mapped(tmp_path: Path, web: str, wanted: dict[str, object]) ->
     ("web", "others", "reason"),
     [
         ("volumes: ['aa:/a'], x-freehold: {hosts: app}", "", "the group app has 2"),
-        ("volumes: ['a_b:/a', 'a-b:/b']", "", "same name"),
         ("volumes: [{type: volume, source: a, target: /a, volume: {subpath: b}}]", "", "a folder of its own"),
         ("depends_on: [api]", "", "no service api"),
         ("environment: ['A={gateway}/$TOKEN']", "", "placeholder and a secret"),

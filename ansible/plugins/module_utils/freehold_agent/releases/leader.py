@@ -1,6 +1,7 @@
 """Lead one release: give the hosts their orders, and record the images when they have kept running.
 
 Only that record outlives the leader. If it fails or dies, its orders end, and the hosts return to the recorded images.
+A service that can write to a volume has its image recorded before it starts: the previous one could damage its files.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ import time
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from datetime import UTC, datetime
 from typing import Any
 
 from ..etcd import UnreachableError
@@ -68,6 +70,8 @@ class Leader:
         self._images = wish.started | {name: image for stage in wish.stages for name, image in stage.items()}
         self._hosts: dict[str, list[str]] = {}
         self._has_changed = False
+        self._recorded_at: datetime | None = None
+        self._staying: list[str] = []
 
     def run(self) -> bool:
         """Release, and return whether anything has changed. Raise FailedError after the hosts have gone back."""
@@ -130,6 +134,10 @@ class Leader:
                 self._require(PREPARE, [name])
                 self._say("prepared", name)
             self._say("step", f"start {', '.join(stage)}")
+            keeping = (name for name in stage if name in self._config.get("keep_files", ()))
+            if new := [name for name in keeping if self._images[name] != self._board.image(name)]:
+                self._record(new, {})
+                self._staying += new
             self._require(SWITCH, stage)
         # A program may exit until another one is ready.
         if failures := self._order(AWAIT, everything, is_patient=True):
@@ -138,13 +146,18 @@ class Leader:
             self._require(AWAIT, failures)
         self._say("answering", f"{self._config['trial_seconds']}")
         self._require(WATCH, everything)
-        locks = {PREFIX + ORDERS + name: self._view().entries.get(ORDERS + name, ("", "-1"))[1] for name in everything}
-        self._has_changed |= self._board.write_together(self._images, wish.declared, wish.by, locks)
+        self._record(everything, wish.declared)
         for name in self._board.stops().keys() & everything:
             self._board.note_started(name)
             self._has_changed = True
         with suppress(UnreachableError):  # the next deploy then applies everything
             self._board.write_all({APPLIED + project: checksum for project, checksum in wish.applied.items()})
+
+    def _record(self, names: Iterable[str], declared: Mapping[str, str]) -> None:
+        entries, images = self._view().entries, {name: self._images[name] for name in names}
+        locks = {PREFIX + ORDERS + name: entries.get(ORDERS + name, ("", "-1"))[1] for name in self._images}
+        self._recorded_at = self._recorded_at or datetime.now(UTC)
+        self._has_changed |= self._board.write_together(images, declared, self._wish.by, locks, self._recorded_at)
 
     def _stop(self) -> bool:
         running = sorted(self._images.keys() - self._board.stops().keys())
@@ -211,6 +224,12 @@ class Leader:
                 return f"{', '.join(late)} has not gone back to the previous image yet, and keeps trying."
         except UnreachableError:
             return "The hosts go back to the previous image when etcd answers."
+        if names := ",".join(self._staying):
+            return (
+                f"{names} keeps the new image, which may have migrated the files of its volumes. Deploy one that "
+                f"works. Or run `freehold rollback {names}`, and if it needs the earlier files, `freehold restore "
+                "--volume`. Other services have the previous image again."
+            )
         return "All hosts have the previous image again." * has_run
 
     def _leave_to_record(self) -> list[str]:

@@ -15,11 +15,13 @@ import logging
 import os
 import signal
 import sys
+import threading
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
 from ..processes import FailedError
+from ..services import reserve
 from .board import APPLIED, Board
 from .follower import Follower
 from .leader import Leader, Wish
@@ -49,6 +51,7 @@ def main() -> None:
 
     if sys.argv[1] == "follow":
         logging.basicConfig(level=logging.INFO, format="%(message)s", stream=sys.stdout)
+        threading.Thread(target=reserve.keep, daemon=True).start()
         Follower(config).run()
         return
     if sys.argv[1] == "show":

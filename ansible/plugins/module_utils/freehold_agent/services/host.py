@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from .. import disks
 from ..processes import FailedError, run, succeeds
 from ..waiting import retried
 from . import stopped
@@ -303,7 +304,7 @@ class Units:
     def pull(self, image: str) -> None:
         """Pull an image at the lowest priority, since replicas answer requests at the same time."""
         try:
-            run("nice", "-n", "19", "podman", "pull", "--quiet", image)
+            disks.pull(image)
         except FailedError as error:
             is_lacking = "manifest unknown" in str(error) or "name unknown" in str(error)
             advice = " No registry has it. If it is from a Compose file, run `freehold deploy` in that file's folder."

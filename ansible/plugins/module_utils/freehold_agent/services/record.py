@@ -62,11 +62,19 @@ class Record(Etcd):
         self.put({f"{PREFIX}{service}/{DECLARED}": image})
 
     def write_together(
-        self, images: Mapping[str, str], declared: Mapping[str, str], by: str, revisions: Mapping[str, str]
+        self,
+        images: Mapping[str, str],
+        declared: Mapping[str, str],
+        by: str,
+        revisions: Mapping[str, str],
+        at: datetime | None = None,
     ) -> bool:
-        """Record all these images or none, if some keys still have these revisions. Return whether one has changed."""
+        """Record all these images or none, if some keys still have these revisions. Return whether one has changed.
+
+        Changes with the same time can be taken back together.
+        """
         changes: dict[str, str] = {}
-        now = datetime.now(UTC)  # the same for all, so that they can be taken back together
+        now = at or datetime.now(UTC)
         for service, image in images.items():
             changes |= _change(service, image, before, by, now) if (before := self.image(service)) != image else {}
         if not self.put(changes | {f"{PREFIX}{name}/{DECLARED}": one for name, one in declared.items()}, revisions):
