@@ -57,7 +57,8 @@ def store_port(service: Service) -> int:
 
 def is_tool(service: Service) -> bool:
     """Return whether a service is a tool next to the application."""
-    return any(re.fullmatch(TOOLS, name) for name in (service.program, service.key))
+    is_editor = re.search(r"\b(prisma|drizzle-kit)(@\S+)? studio\b", " ".join(service.words("command")))
+    return bool(is_editor) or any(re.fullmatch(TOOLS, name) for name in (service.program, service.key))
 
 
 def is_helper(service: Service) -> bool:

@@ -22,7 +22,10 @@ _ADDRESS = re.compile(
 )
 _LOCAL = ("localhost", "127.0.0.1")
 _EXAMPLE = re.compile(r"(.*\.)?(example|(my|your)?-?domain)\.\w+")
-_PLAIN = re.compile(r"(?i).*(_(SCHEME|PROTOCOL)=http|HTTPS=(false|0|no))")
+_PLAIN = re.compile(
+    r"(?i)(?!(.*_)?(DB|DATABASE|PG|POSTGRES\w*|MYSQL|REDIS|LDAP|IMAP|S3|SMTP|E?MAIL\w*)_)"
+    r"[^=]*(_(SCHEME|PROTOCOL)=http|(HTTPS|SSL|TLS)(_?ENABLED?)?=(false|0|no|off)|ADD_?PORT=(true|1|yes|on))"
+)
 
 
 @dataclass(frozen=True)
@@ -134,6 +137,8 @@ def _remark(service: Service, name: str, found: re.Match[str], site: _Site, proj
         return "Set these to the address that users open, instead of an example: NAMES." * bool(is_example)
     other, number = site.published.get(port, (service, 0))
     if found["scheme"] and other is not service and not other.entry.get("routes") and not _listens(service, port):
+        if known_images.is_tool(other):
+            return ""
         line = f"{{port: {number}, routes: [{{host: {slug(other.key)}.{project.domain or 'example.com'}}}]}}"
         return f"NAMES: browsers cannot reach {other.key} on localhost. If they must, give it `x-freehold: {line}`."
     is_opened = is_public or (found["scheme"] and port in site.published)
