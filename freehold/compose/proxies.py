@@ -1,107 +1,150 @@
-"""Read where a bundled proxy sends requests. The edge replaces a proxy that does no more than that."""
+"""Replace a bundled proxy by the edge, if all of its settings are known. Otherwise the user confirms the routes."""
 
 import re
-from collections.abc import Iterator
-from dataclasses import dataclass
 from dataclasses import replace as changed
 
-from freehold.compose import files, labels, mounts, ports, proxy_files
-from freehold.compose.labels import Rule
+from freehold.compose import caddy, mounts, nginx, ports, proxy_files, traefik
 from freehold.compose.project import BY_EDGE, Project
+from freehold.compose.proxy_files import Files
+from freehold.compose.routing import Routing, Rule
 from freehold.compose.service import Service
-from freehold.compose.texts import read_text
 
 # These read the labels or variables of other containers through the Docker socket.
-DISCOVERING = r"traefik|caddy-docker-proxy|nginx-proxy"
-OTHERS = r"caddy|nginx(-unprivileged)?|openresty|haproxy|https-portal|swag"
-# These terminate TLS, unless their settings say otherwise.
-WITH_TLS = ("caddy", "https-portal", "swag")
-ADVICE = (
-    "Set `x-freehold: {skip: true}` on it, and `x-freehold: {port: NUMBER, routes: [{path: /}]}` on each service "
-    "behind it. Or let it serve plain HTTP on port 80, and remove its port 443"
+DISCOVERING = ("traefik", "caddy-docker-proxy", "nginx-proxy")
+OTHERS = ("caddy", "nginx", "https-portal", "haproxy", "swag")
+UNKNOWN = "a proxy that the edge cannot replace"
+_ALIKE = {"nginx-unprivileged": "nginx", "openresty": "nginx"}
+# What is known besides the settings: commands, variables, and places for certificates, logs and data.
+_COMMAND = (
+    r"|nginx -g daemon off;|(/bin/)?sh -c while :; do sleep \w+ & wait \$+\{!\}; nginx -s reload; done & nginx -g "
+    r".daemon off;.|caddy run( --(config /etc/caddy/Caddyfile|adapter caddyfile|watch))*|"
+    r"caddy reverse-proxy --from[ =]\S+ --to[ =]\S+"
 )
+_VARIABLES = {
+    "nginx": r"(?!NGINX_ENVSUBST).*",
+    "caddy-docker-proxy": r"(?!CADDY_DOCKER_).*",
+    "https-portal": r"TZ|DOMAINS|STAGE|WEBSOCKET|CLIENT_MAX_BODY_SIZE|HSTS_MAX_AGE|FORCE_RENEW",
+    "nginx-proxy": r"TZ|DEFAULT_(HOST|EMAIL)|ENABLE_(IPV6|HTTP[23]|ACCESS_LOG)|TRUST_DOWNSTREAM_PROXY|SSL_POLICY|HSTS|"
+    r"HTTPS_METHOD|DHPARAM_\w+|LOG_\w+|DISABLE_ACCESS_LOGS|RESOLVERS|ACME_HTTP_CHALLENGE_LOCATION|DOCKER_HOST",
+}
+_PLACES = (
+    r"/(data|config|srv|tmp|run|logs?|var|usr/share)(/.*)?|/etc/(localtime|timezone)|"
+    r"(?!/docker-entrypoint|/etc/nginx/(conf\.d|templates|htpasswd|vhost\.d)|.*ca\.cr[tl]$).*"
+    r"(cert|ssl|tls|acme|letsencrypt|dhparam|secrets/|\.(pem|crt|key|log|sock)$).*|/etc/nginx/vhost\.d"
+)
+_TLS = re.compile(r"(?m)(?:^|[{;])[ \t]*(?:ssl_certificate\s|(?:bind|listen)\s[^\n;#]{0,200}\sssl\b)")
 
 
-@dataclass(frozen=True)
-class Proxied:
-    """Requests that a proxy would send to a service."""
-
-    service: Service
-    rule: Rule
-
-
-def replace(project: Project) -> list[Proxied]:
-    """Leave out the proxies that the edge replaces. Return their routes, and those for a proxy outside the file."""
-    found = [Proxied(one, rule) for one in project.active.values() for rule in labels.rules(one, project.services)]
-    for one in project.active.values():
-        program = _program(one)
-        if not program or not one.may_be_replaced or one.extension.values.get("routes"):
-            continue
-        has_socket = any(mount.source.endswith(("docker.sock", "podman.sock")) for mount in mounts.of(one))
-        needs_host = re.fullmatch(DISCOVERING, program) or has_socket or one.fields.text("network_mode") == "host"
-        has_tls = any(port.number == 443 or port.outside == "443" for port in ports.published(one))
-        if not (needs_host or has_tls):
-            continue
-        config = proxy_files.read(one, list(_texts(one)))
-        if not needs_host and not config.has_tls and (program not in WITH_TLS or config.is_plain):
-            continue
-        routes = [pair for host, rule in config.rules for pair in _behind(host, rule, project)]
-        if config.is_empty and not found:
-            routes = _of_dependency(one, project)
-        is_routed = routes or found or any(other.extension.values.get("routes") for other in project.services)
-        if config.serves_files or not is_routed:
-            does = "also serves files or PHP" if config.serves_files else "has no routing that Freehold can read"
-            one.problems.append(f"The edge would replace this proxy, but the proxy {does}. {ADVICE}.")
-            one.outcome = "a proxy that the edge cannot replace"
-            continue
-        one.outcome = BY_EDGE
-        if routes and not project.previous:
-            one.notes.append("The edge takes over its routes and TLS, but not its other settings, such as headers.")
-        found = [
-            Proxied(each.service, changed(each.rule, obstacle=each.rule.obstacle or config.guard))
-            for each in (*found, *routes)
-        ]
-    return [one for one in found if not one.service.outcome]
+def replace(project: Project) -> list[Rule]:
+    """Leave out the proxies that the edge replaces. Return their rules, and those for a proxy outside the file."""
+    programs = {one: program for one in project.services if (program := _program(one, project))}
+    found = []
+    for program in DISCOVERING:  # labels mean what their proxy makes of them, also if that is left out
+        alike = [one for one in programs if programs[one] == program]
+        for one in [one for one in alike if not one.outcome] or alike:
+            found += _settle(_read(project, one, program))
+        found += [] if alike else _settle(_read(project, None, program))
+    for one, program in programs.items():
+        if program in OTHERS and _is_replaceable(one) and not _works(one, program):
+            found += _settle(_read(project, one, program))
+        elif program in OTHERS and one.extension.flag("skip"):  # variables follow the host names that are confirmed
+            found += [rule for rule in _read(project, one, program).rules if "routes" in rule.service.extension.values]
+    return [rule for rule in found if not rule.service.outcome]
 
 
-def _program(service: Service) -> str:
-    """Return the proxy that a service is. For an image that the project builds, its last FROM counts."""
-    names = [service.program]
-    build = service.fields.below("build")
-    recipe = service.path(build.text("context")) / (build.text("dockerfile") or "Dockerfile")
-    if service.fields.values.get("build") and service.document.boundary.is_open(recipe.resolve()) and recipe.is_file():
-        names = re.findall(r"(?im)^\s*FROM\s+(?:--\S+\s+)*(?:\S*/)?([\w.-]+)", read_text(recipe))[-1:]
-    return next((name for name in names if re.fullmatch(f"{DISCOVERING}|{OTHERS}", name)), "")
+def _program(service: Service, project: Project) -> str:
+    """Return the proxy that a service is, by its image or else by where its settings are."""
+    name, mounted = _of_image(service), mounts.of(service)
+    is_written = any(one.kind == "volume" and "conf.d" in one.target for one in mounted)
+    if name == "nginx" and is_written and any(one.program == "docker-gen" for one in project.services):
+        return "nginx-proxy"
+    is_front = any(port.number in (80, 443) for port in ports.published(service))
+    if name not in (*DISCOVERING, *OTHERS):
+        if not is_front or "frankenphp" in proxy_files.bases(service):  # that one is the application itself
+            return ""
+        places = " ".join([*(one.target for one in mounted), proxy_files.recipe(service)[1], *service.words("command")])
+        found = re.search(r"/etc/(nginx|caddy|haproxy|traefik)|--(?i:providers|entrypoints)\.", places)
+        name = (found[1] or "traefik") if found else ""
+    return {"nginx": "nginx-proxy", "caddy": "caddy-docker-proxy"}.get(name, name) if _has_socket(service) else name
 
 
-def _of_dependency(proxy: Service, project: Project) -> list[Proxied]:
-    """Return the route of a proxy whose settings are still to be written, if it depends on one service."""
-    behind = [project.active[key] for key in proxy.dependencies if key in project.active]
-    return [Proxied(behind[0], Rule())] if len(behind) == 1 else []
+def _of_image(service: Service) -> str:
+    return _ALIKE.get(name := proxy_files.bases(service)[-1], name)
 
 
-def _behind(host: str, rule: Rule, project: Project) -> list[Proxied]:
-    """Return the route to the service with a host name, if the project runs one."""
-    found = [one for one in project.active.values() if host in one.hosts]
-    if host in ("localhost", "127.0.0.1"):  # a proxy in the host's network uses the published ports
-        pairs = [(one, port) for one in project.active.values() for port in ports.published(one)]
-        return [Proxied(one, changed(rule, port=port.number)) for one, port in pairs if port.outside == str(rule.port)]
-    return [Proxied(one, changed(rule, port=rule.port or 80)) for one in found[:1]]
+def _has_socket(service: Service) -> bool:
+    return any(one.source.endswith(("docker.sock", "podman.sock")) for one in mounts.of(service))
 
 
-def _texts(service: Service) -> Iterator[str]:
-    """Yield the command of a proxy, and its mounted or built-in settings."""
-    yield " ".join(service.words("command"))
-    boundary = service.document.boundary
-    sources = [service.path(one.source) for one in mounts.of(service) if one.kind == "bind"]
-    build = service.fields.below("build")
-    if service.fields.values.get("build"):
-        sources.append((service.path(build.text("context")) / (build.text("dockerfile") or "Dockerfile")).parent)
-    paths = [file for one in sources if boundary.is_open(one) for file in (files.below(one) if one.is_dir() else [one])]
-    for file in (one.resolve() for one in paths if proxy_files.NAME.fullmatch(one.name) or one in sources):
-        if boundary.is_open(file) and file.is_file() and not files.is_too_large(file):
-            try:
-                yield files.text_of(file.read_bytes()) or ""
-            except PermissionError:  # such as the file in which it keeps its certificates
-                continue
-    yield from (files.text_of(one.content) or "" for one in files.of_configs(service))
+def _is_replaceable(proxy: Service) -> bool:
+    return not proxy.outcome and proxy.may_be_replaced and not proxy.extension.values.get("routes")
+
+
+def _works(proxy: Service, program: str) -> bool:
+    """Return whether a proxy can run as its container: it serves plain HTTP, and needs nothing of the host."""
+    if _has_socket(proxy) or proxy.fields.text("network_mode") == "host":
+        return False
+    if not any(port.number in ports.TLS or port.outside == "443" for port in ports.published(proxy)):
+        return True
+    files = Files(proxy)
+    if program == "caddy":
+        return caddy.is_plain(caddy.load(files))
+    texts = (files.text(source) or "" for path, source in files.sources if proxy_files.SETTINGS.fullmatch(path))
+    return program in ("nginx", "haproxy") and not any(map(_TLS.search, texts))
+
+
+def _read(project: Project, proxy: Service | None, program: str) -> Routing:
+    # One that is left out needs none of its files, so a copy gets the problems with them.
+    reader = changed(proxy, problems=[], files=[]) if proxy and proxy.outcome else proxy
+    routing, files = Routing(project, proxy), Files(reader) if reader else None
+    if program == "traefik":
+        traefik.read(routing, files)
+    elif program == "nginx-proxy":
+        nginx.read_virtual_hosts(routing, files)
+    elif program == "caddy-docker-proxy":
+        caddy.read(routing, caddy.of_labels(routing))
+    elif files and program == "caddy":
+        caddy.read(routing, caddy.load(files))
+    elif files and program == "nginx":
+        nginx.read(routing, files)
+    elif reader and program == "https-portal":
+        nginx.read_portal(routing, reader.environment.get("DOMAINS", ""))
+    if reader and files:
+        command = " ".join(reader.words("entrypoint") + reader.words("command"))
+        routing.unknown += ["image"] * (_of_image(reader) != program or program in ("haproxy", "swag"))
+        routing.unknown += ["command"] * (program != "traefik" and not re.fullmatch(_COMMAND, command))
+        routing.unknown += proxy_files.unknown_instructions(reader)
+        routing.unknown += [one for one in reader.environment if not re.fullmatch(_VARIABLES.get(program, ".*"), one)]
+        # nginx, Caddy and Traefik ignore a file that their settings do not name.
+        left = [path for path, source in files.unread.items() if not (source and path.startswith(f"/etc/{program}/"))]
+        routing.unknown += [path for path in left if not re.fullmatch(_PLACES, path)]
+    return routing
+
+
+def _settle(routing: Routing) -> list[Rule]:
+    """Decide what becomes of the proxy. Return its rules, each with all that is not known of it."""
+    project, proxy, unknown = routing.project, routing.proxy, routing.unknown
+    rules = [changed(one, unknown=(*one.unknown, *unknown)) for one in routing.rules if one.service is not proxy]
+    for one in rules:
+        one.service.notes += routing.notes * (not one.service.previous and not one.is_private and not one.unknown)
+    if not proxy or not _is_replaceable(proxy):
+        return rules
+    if not unknown and (rules or any(one.extension.values.get("routes") for one in project.services)):
+        proxy.outcome = BY_EDGE
+        return rules
+    proxy.outcome = UNKNOWN
+    plain = "" if _program(proxy, project) in DISCOVERING else " Or let it serve plain HTTP, and remove its port 443."
+    proxy.problems.append(
+        f"{reason(unknown)}, so the edge does not replace it. To do without it, set `x-freehold: {{skip: true}}`, and "
+        f"give `routes` to the services behind it.{plain}"
+    )
+    guessed = [one for one in project.active.values() if one.key in proxy.dependencies or one.previous.get("routes")]
+    return rules or [Rule(one, unknown=(*unknown, "")) for one in guessed]
+
+
+def reason(unknown: list[str]) -> str:
+    """Return the start of a sentence that names the first of some unknown settings."""
+    found = [f"`{name[:70]}`" for name in dict.fromkeys(unknown) if name]
+    if not found:
+        return "Freehold finds no route in the proxy's settings"
+    return f"Freehold does not know the proxy's {', '.join(found[:4])}{' and more' * bool(found[4:])}"

@@ -1,135 +1,105 @@
-"""Read the routes in the settings of Caddy, nginx and Traefik. It knows their common forms, and is no full parser."""
+"""The files that a proxy gets from the project: through mounts and `configs`, or built into its image."""
 
+import posixpath
 import re
-from collections.abc import Iterator, Sequence
-from contextlib import suppress
-from dataclasses import dataclass, field
+from collections.abc import Iterator
+from pathlib import Path, PurePosixPath
 
-import yaml
-
-from freehold.compose import labels
-from freehold.compose.fields import Fields
-from freehold.compose.labels import Rule
+from freehold.compose import files, mounts
 from freehold.compose.service import Service
-from freehold.errors import UserError
+from freehold.compose.texts import read_text
 
-NAME = re.compile(r"Caddyfile|.*\.(conf|template|caddy|ya?ml)")
-_TARGET = re.compile(r"(?:https?://)?([\w.-]+)(?::(\d{1,5}))?(/.*)?")
-_VARIABLE = re.compile(r"\{\$(\w+)(?::([^}]*))?\}|\$\{(\w+)\}")
-_PORTAL = re.compile(r"([^\s,]{1,300}) *-> *http://([\w.-]+)(?::(\d{1,5}))?")
-_REWRITES = ("rewrite", "uri")
-# One of these anywhere counts for all routes: without it, they could expose what it protects.
-_GUARD = re.compile(
-    r"(?m)(?:^|[{;])[ \t]*(basic_?auth|forward_auth|auth_basic|auth_request|deny|abort|ssl_verify_client|client_auth|"
-    r"(?:respond|return|error)(?=[^\n;]{0,200}\b40[134]\b))\b|--entry[pP]oints\.[\w-]+\.http\.(middlewares)"
+FOLDERS = (
+    r"(/usr/local)?/etc/(nginx|caddy|traefik|haproxy|apache2|httpd)/.*|/usr/local/(apache2|openresty/nginx)/conf/.*"
 )
-_LINE = re.compile(r"((?:\{[^\s{}]+\}|[^{};\n])*)([{};\n]|$)")
+SETTINGS = re.compile(rf"{FOLDERS}|.*(/Caddyfile|\.(htaccess|conf|cfg|template))")
+_COPIES = re.compile(r"(?im)(?:^[ \t]*(?:COPY|ADD)|\b(?:cp|mv))[ \t]+([^\n&;]+)")
+# Instructions of a Dockerfile that change no setting, except by the files that they copy.
+_PLAIN = re.compile(
+    r"(?i)(FROM|ARG|EXPOSE|LABEL|MAINTAINER|VOLUME|USER|HEALTHCHECK|STOPSIGNAL) .*|"
+    r"(COPY|ADD)( --(chown|chmod|link)\S*)*( [\w./*-]+)+ /[\w./-]*|CMD\W+nginx\W+g\W+daemon off\W*|"
+    r"RUN ((mkdir|touch|chmod|chown|rm)( [\w./*:+-]+)+( && |$))+"
+)
 
 
-@dataclass
-class Config:
-    """`rules` has the host name of each upstream. `is_plain` if the settings say that it serves plain HTTP.
-
-    `guard` is a setting that refuses some requests.
-    """
-
-    rules: list[tuple[str, Rule]] = field(default_factory=list)
-    serves_files: bool = False
-    has_tls: bool = False
-    is_plain: bool = False
-    guard: str = ""
-
-    @property
-    def is_empty(self) -> bool:
-        """Return whether nothing was found."""
-        return self == Config()
+def recipe(service: Service) -> tuple[Path, str]:
+    """Return the folder in which its image is built, and the Dockerfile without comments and continued lines."""
+    build = service.fields.below("build")
+    context = service.source.context or service.path(build.text("context"))
+    names = [build.text("dockerfile")] if build.text("dockerfile") else ["Dockerfile", "Containerfile"]
+    found = [service.source.recipe, *((context / name).resolve() for name in names if build.values)]
+    file = next((one for one in found if one and service.document.boundary.is_open(one) and one.is_file()), None)
+    return context, re.sub(r"\\[ \t]*\r?\n", " ", re.sub(r"(?m)^[ \t]*#.*\n?", "", read_text(file))) if file else ""
 
 
-@dataclass
-class _Block:
-    """A directive of Caddy or nginx, and those in its braces."""
-
-    words: list[str]
-    inner: list[_Block] = field(default_factory=list)
+def bases(service: Service) -> list[str]:
+    """Return the name of its image, or that of each FROM if the project builds it."""
+    return re.findall(r"(?im)^[ \t]*FROM\s+(?:--\S+\s+)*(?:\S*/)?([\w.-]+)", recipe(service)[1]) or [service.program]
 
 
-def read(service: Service, texts: Sequence[str]) -> Config:
-    """Return what the command and the files of a proxy say."""
-    config = Config()
-    # HTTPS-PORTAL has its routes in a variable.
-    for host, target, port in _PORTAL.findall(service.environment.get("DOMAINS", "")):
-        config.rules.append((target, Rule(host.rpartition("@")[2], port=int(port or 0))))
-    if re.search(r"@|\[", service.environment.get("DOMAINS", "")) or service.environment.get("ACCESS_RESTRICTION"):
-        config.guard = "access restriction"
-    for given in texts:
-        text = _VARIABLE.sub(lambda found: service.environment.get(found[1] or found[3], found[2] or ""), given)
-        text = re.sub(r"(?m)(^|\s)#.*", "", text)
-        if guard := _GUARD.search(text):
-            config.guard = guard[1] or guard[2]
-        if command := re.search(r"reverse-proxy .*--to[ =]([\w.-]+):(\d{1,5})", text):
-            config.rules.append((command[1], Rule(port=int(command[2]))))
-        elif re.search(r"(?m)^\s*routers:", text):
-            with suppress(yaml.YAMLError, UserError, RecursionError):
-                content = yaml.load(text, yaml.CBaseLoader)  # noqa: S506  (this loader builds only texts)
-                config.rules += _of_traefik(Fields({"file": content}, "").below("file").below("http"))
-        else:
-            top = _blocks(text)
-            config.has_tls |= bool(re.search(r"(?m)^\s*ssl_certificate\s|^\s*(bind|listen) .* ssl\b", text))
-            config.is_plain |= any(re.match(r":80$|http://", word) for one in top.inner for word in one.words)
-            _visit(top, Rule(), _upstreams(top), config)
-    return config
+def unknown_instructions(service: Service) -> list[str]:
+    """Return the instructions of its Dockerfile that could change its settings."""
+    lines = [words for line in recipe(service)[1].splitlines() if (words := line.split())]
+    found = [f"Dockerfile: {words[0]}" for words in lines if not _PLAIN.fullmatch(" ".join(words))]
+    return found[:1] + ["Dockerfile: FROM"] * bool(bases(service)[1:])
 
 
-def _blocks(text: str) -> _Block:
-    stack = [_Block([])]
-    for line, end in _LINE.findall(text):
-        if (words := line.split()) or end == "{":
-            stack[-1].inner.append(_Block(words or [""]))
-        if end == "{" and len(stack) < 20:
-            stack.append(stack[-1].inner[-1])
-        elif end == "}" and len(stack) > 1:
-            stack.pop()
-    return stack[0]
+class Files:
+    """Files by their paths in the container. A mount whose files are not known, such as a volume, has no source."""
 
+    def __init__(self, service: Service) -> None:
+        self.service = service
+        mounted = [pair for one in mounts.of(service) for pair in self._mounted(one)]
+        mounted += [(one.path, one.content) for one in files.of_configs(service)]
+        targets = [*(one.target for one in mounts.of(service) if one.kind == "bind"), *(path for path, _ in mounted)]
+        built = [pair for pair in self._built() if not any(map(PurePosixPath(pair[0]).is_relative_to, targets))]
+        self.sources = built + mounted
+        self.unread = dict(self.sources)
 
-def _upstreams(block: _Block) -> dict[str, str]:
-    """Return the first server of each `upstream` of nginx."""
-    if block.words[:1] == ["upstream"]:
-        servers = [one.words[1] for one in block.inner if one.words[0] == "server" and one.words[1:]]
-        return {block.words[-1]: servers[0]} if servers else {}
-    return {name: server for one in block.inner for name, server in _upstreams(one).items()}
+    def read(self, pattern: str) -> list[str]:
+        """Return the texts of the files whose paths fit a pattern. Those that it cannot read stay in `unread`."""
+        found = []
+        for path, source in sorted(self.sources, key=lambda pair: pair[0]):
+            if PurePosixPath(path).full_match(pattern):
+                self.unread[path] = None
+                if (text := self.text(source)) is not None:
+                    found.append(text)
+                    del self.unread[path]
+        return found
 
+    def text(self, source: Path | bytes | None) -> str | None:
+        """Return the text of a file, if the project may read it."""
+        if isinstance(source, Path):
+            file = source.resolve()
+            try:
+                is_fit = self.service.document.boundary.is_open(file) and file.is_file()
+                source = file.read_bytes() if is_fit and not files.is_too_large(file) else None
+            except PermissionError:  # such as the file in which it keeps its certificates
+                return None
+        return None if source is None else files.text_of(source.removeprefix(b"\xef\xbb\xbf"))
 
-def _visit(block: _Block, outer: Rule, upstreams: dict[str, str], config: Config) -> None:
-    obstacle = outer.obstacle or next((one.words[0] for one in block.inner if one.words[0] in _REWRITES), "")
-    host = next((one.words[1] for one in block.inner if one.words[0] == "server_name" and one.words[1:]), outer.host)
-    for one in block.inner:
-        name, *rest = one.words
-        path = next((word.rstrip("*") for word in rest if word.startswith("/")), outer.path)
-        # The edge knows neither patterns nor other matchers, and passes the path on as it is.
-        other = next((word for word in one.words if re.fullmatch(r"handle_path|~\*?|@\w+", word)), "")
-        rule = Rule(host.strip("_"), path, 0, obstacle or other)
-        if name in ("reverse_proxy", "proxy_pass"):
-            given = next((word for word in rest if not word.startswith(("/", "@"))), "")
-            if (first := _TARGET.fullmatch(given)) and (target := _TARGET.fullmatch(upstreams.get(first[1], given))):
-                changes = name if first[3] and first[3] != path else ""
-                config.rules.append((target[1], Rule(rule.host, path, int(target[2] or 0), rule.obstacle or changes)))
-        elif name in ("file_server", "php_fastcgi", "fastcgi_pass", "uwsgi_pass", "alias", "try_files") or (
-            name == "root" and outer.path != "/"
-        ):
-            config.serves_files |= not re.search(r"well-known|50x|404", outer.path)
-        elif not block.words and (site := re.fullmatch(r"(?:https?://)?([\w*-]+(\.[\w-]+)+|localhost)(:\d+)?,?", name)):
-            _visit(one, Rule(site[1]), upstreams, config)
-        elif not name.startswith("("):  # Caddy's snippets count only where they are imported
-            _visit(one, rule, upstreams, config)
+    def _below(self, source: Path, target: str) -> list[tuple[str, Path | bytes | None]]:
+        if not self.service.document.boundary.is_open(source.resolve()):
+            return []
+        if source.is_dir():
+            return [(posixpath.join(target, one.relative_to(source)), one) for one in files.below(source)]
+        return [(target, source)] * source.exists()
 
+    def _mounted(self, mount: mounts.Mount) -> list[tuple[str, Path | bytes | None]]:
+        found = self._below(self.service.path(mount.source), mount.target) if mount.kind == "bind" else []
+        return found or [(mount.target, None)]
 
-def _of_traefik(http: Fields) -> Iterator[tuple[str, Rule]]:
-    routers = http.below("routers")
-    for router in map(routers.below, routers.values):
-        kinds = {one: [*http.below("middlewares").below(one).values] or [one] for one in router.texts("middlewares")}
-        obstacle = next((one for one in kinds if not all(map(labels.HARMLESS.search, kinds[one]))), "")
-        servers = http.below("services").below(router.text("service")).below("loadBalancer").each("servers")
-        for target in filter(None, (_TARGET.fullmatch(one.text("url")) for one in servers[:1])):
-            rules = labels.of_traefik_rule(router.text("rule"), int(target[2] or 0), obstacle)
-            yield from ((target[1], rule) for rule in rules)
+    def _built(self) -> Iterator[tuple[str, Path | bytes | None]]:
+        context, text = recipe(self.service)
+        for copy in _COPIES.findall(text) if self.service.document.boundary.is_open(context) else ():
+            words = [word.strip("[]\"',") for word in copy.split() if not word.startswith("-")]
+            for word in words[:-1]:
+                target = posixpath.normpath(posixpath.join("/", words[-1]))
+                parts = [one for one in re.sub(r"\$\{[^}]*\}|\$\w+|\*+", "*", word).split("/") if one.strip(".")]
+                # A file of an earlier stage has the end of its path in the context.
+                starts = (index for index in range(len(parts)) if not index or parts[index:] != ["*"])
+                ends = (sorted(context.glob("/".join(parts[index:]))) for index in starts)
+                for source in next(filter(None, ends), []) if parts else [context]:
+                    is_folder = words[-1].endswith("/") or re.search(r"(\.d|/nginx|/caddy|/traefik|^/)$", target)
+                    is_inside = is_folder and not source.is_dir()
+                    yield from self._below(source, posixpath.join(target, source.name) if is_inside else target)

@@ -15,7 +15,8 @@ CADDYFILE = "environment: [SITE=a.example.org], volumes: ['./conf:/etc/caddy/Cad
 CADDY = f"{APPS}, proxy: {{image: caddy, {TLS}, {CADDYFILE}}}"
 NGINX = f"{APPS}, proxy: {{image: nginx, {TLS}, volumes: ['./conf:/etc/nginx/conf.d/a.conf']}}"
 PORTAL = f"{APPS}, proxy: {{image: https-portal, {TLS}, environment: {{DOMAINS: 'HOST -> http://web:81'}}}}"
-FILE = f"{APPS}, proxy: {{image: traefik, {TLS}, volumes: ['./conf:/etc/traefik/a.yml']}}"
+PROVIDER = "command: --providers.file.filename=/a.yml, volumes: ['./conf:/a.yml']"
+FILE = f"{APPS}, proxy: {{image: traefik, {TLS}, {PROVIDER}}}"
 
 
 def labelled(key: str, rule: str, *more: str) -> str:
@@ -29,10 +30,7 @@ def labelled(key: str, rule: str, *more: str) -> str:
     [
         (WEB, ["/ web:8000"]),
         ("sync: {image: app, ports: [22000, 22000/udp, 8384]}", ["/ sync:8384"]),
-        (
-            "web: {image: app, ports: ['127.0.0.1:80:3000']}, stream: {image: b, ports: ['127.0.0.1:4000:4000']}",
-            ["/ web:3000"],
-        ),
+        ("web: {image: app, ports: ['127.0.0.1:80:3000']}, worker: {image: app}", ["/ web:3000"]),
         ("git: {image: app, ports: ['222:22', '9443:9443', '3000:3000', '53:53/udp']}", ["/ git:3000"]),
         (
             f"{WEB}, adminer: {{image: adminer, ports: ['80:8080']}}, mail: {{image: axllent/mailpit, ports: [8025]}}",
@@ -169,7 +167,7 @@ def test_an_address_that_a_build_gets_is_reported(shop: Shop) -> None:
     [
         (
             f"{TRAEFIK}, {labelled('web', 'Host(`localhost`)')}, {labelled('adminer', 'Host(`db.localhost`)')},"
-            + labelled("api", "Host(`api.localhost`) && PathPrefix(`/v1`)", "routers.api.middlewares=https-redirect"),
+            + labelled("api", "Host(`api.localhost`) && PathPrefix(`/v1`)"),
             "",
             [f"api.{DOMAIN}/v1 api:81", f"{DOMAIN}/ web:81"],
         ),
@@ -182,7 +180,7 @@ def test_an_address_that_a_build_gets_is_reported(shop: Shop) -> None:
         (
             (
                 "web: {image: a, environment: [VIRTUAL_HOST=a.example.org, VIRTUAL_PORT=81]},"
-                "proxy: {image: nginxproxy/nginx-proxy}, acme: {image: nginxproxy/acme-companion}"
+                "proxy: {image: nginxproxy/nginx-proxy, ports: [80]}, acme: {image: nginxproxy/acme-companion}"
             ),
             "",
             [f"{DOMAIN}/ web:81"],
@@ -194,11 +192,6 @@ def test_an_address_that_a_build_gets_is_reported(shop: Shop) -> None:
         ),
         (
             f"web: {{image: a}}, proxy: {{image: caddy, {TLS}, command: caddy reverse-proxy --from a.org --to web:81}}",
-            "",
-            [f"{DOMAIN}/ web:81"],
-        ),
-        (
-            f"web: {{image: a, expose: [81]}}, proxy: {{image: caddy, {TLS}, depends_on: [web]}}",
             "",
             [f"{DOMAIN}/ web:81"],
         ),
@@ -248,18 +241,19 @@ def test_a_proxy_with_plain_http_runs(shop: Shop, services: str, conf: str) -> N
                 "web", "Host(`a.org`)", "routers.web.middlewares=headers", "middlewares.headers.basicauth.users=a"
             ),
             "",
-            "`headers`",
+            "`basicauth.users`",
         ),
-        (labelled("web", "Host(`a.org`) && ClientIP(`10.0.0.0/8`)"), "", "`ClientIP`"),
+        (labelled("web", "Host(`a.org`) && ClientIP(`10.0.0.0/8`)"), "", "`rule`"),
         (CADDY, "a.org {\nbasic_auth {\na b\n}\nreverse_proxy web:81\n}", "`basic_auth`"),
         (CADDY, "a.org {\nhandle_path /a/* {\nreverse_proxy web:81\n}\n}", "`handle_path`"),
-        (CADDY, "a.org {\nfile_server\nreverse_proxy /a web:81\n}", "also serves files"),
+        (CADDY, "a.org {\nfile_server\nreverse_proxy /a web:81\n}", "`file_server`"),
         (NGINX, "server {\nssl_certificate a;\nlocation /a/ { proxy_pass http://web/; } }", "`proxy_pass`"),
-        (NGINX, "ssl_certificate a;\nlocation / { proxy_pass http://web; } location /admin { deny all; }", "`deny`"),
+        (NGINX, "server {\nssl_certificate a;\nlocation / { deny all; proxy_pass http://web; } }", "`deny`"),
         (CADDY, "a.org {\nrespond /metrics 403\nreverse_proxy web:81\n}", "`respond`"),
-        (PORTAL.replace("HOST", "me:word@a.org"), "", "`access restriction`"),
-        (f"{APPS}, proxy: {{image: linuxserver/swag, {TLS}}}", "", "no routing that Freehold can read"),
-        (FILE, "[http.routers]", "no routing that Freehold can read"),
+        (PORTAL.replace("HOST", "me:word@a.org"), "", "`DOMAINS`"),
+        (f"{APPS}, proxy: {{image: linuxserver/swag, {TLS}}}", "", "`image`"),
+        (f"web: {{image: a, expose: [81]}}, proxy: {{image: caddy, {TLS}, depends_on: [web]}}", "", "finds no route"),
+        (FILE, "[http.routers]", "finds no route"),
     ],
 )
 def test_a_proxy_that_does_more_stops_the_deploy(shop: Shop, services: str, conf: str, reason: str) -> None:
