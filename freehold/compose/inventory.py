@@ -38,7 +38,7 @@ class Inventory:
     folders: Collection[Path] = ()
     # What a need can have without a grant, by the key of that grant. It lacks those that have no limit.
     quotas: Mapping[str, int] = field(default_factory=dict)
-    # The variables of an edge host that decide which names get a certificate.
+    # The variables of an edge host that decide which names get a certificate, and the network of replicas.
     edge: Mapping[str, Any] = field(default_factory=dict, repr=False)
     # The projects and services that have a deploy key.
     keyed: Collection[str] = ()
@@ -53,11 +53,12 @@ class Inventory:
         file = record.file_of(name)
         projects = record.read(file)
         wanted = ("groups", "topology_services", "topology_url", "topology_state_dir", secret_versions.VARIABLE, GRANTS)
+        of_edge = (*public_names.VARIABLES, "topology_service_network_prefix")
         hosts = playbooks.variables(
             name,
             "app[0]:postgres[0]:rabbitmq[0]:edge[0]",
             "group_names",
-            *dict.fromkeys((*wanted, *QUOTAS, *public_names.VARIABLES, deploy_keys.VARIABLE)),
+            *dict.fromkeys((*wanted, *QUOTAS, *of_edge, deploy_keys.VARIABLE)),
         )
         if not (found := _first(hosts, "app")):
             raise UserError(f"inventories/{name} has no host in the group app.")
@@ -80,7 +81,7 @@ class Inventory:
             secrets_from_files=record.read(file, record.NAMES),
             folders=[Path(one).resolve() for one in (paths.inventory(name), found["topology_state_dir"]) if one],
             quotas=_quotas(_first(hosts, "postgres"), _first(hosts, "rabbitmq")),
-            edge={name: value for name, value in _first(hosts, "edge").items() if name in public_names.VARIABLES},
+            edge={name: value for name, value in _first(hosts, "edge").items() if name in of_edge},
             keyed={name for key in keys for name in key.services or [key.project]},
         )
 
