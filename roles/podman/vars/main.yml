@@ -15,12 +15,21 @@ __podman_certificate_links: >-
   {{ __podman_registry_hosts | map('regex_replace', '^', '/etc/containers/certs.d/')
      | map('community.general.dict_kv', 'dest') | map('combine', {'link': __podman_certificates}) }}
 __podman_keep_images: /usr/local/lib/freehold/keep-images
+__podman_profile: /etc/apparmor.d/freehold-container
 __podman_configuration:
+  - {copy: apparmor-profile, dest: "{{ __podman_profile }}"}
+  - {src: apparmor.service.j2, dest: /etc/systemd/system/freehold-apparmor.service}
+  - link: /etc/systemd/system/freehold-apparmor.service
+    dest: /etc/systemd/system/multi-user.target.wants/freehold-apparmor.service
+  - content: "[Unit]\nWants=freehold-apparmor.service\nAfter=freehold-apparmor.service\n"
+    dest: /etc/systemd/system/svc-.service.d/apparmor.conf
   - {src: registries.conf.j2, dest: /etc/containers/registries.conf.d/50-freehold.conf}
   - {agent: host.image_volumes, dest: /usr/local/lib/freehold/own-image-volumes, mode: "0755"}
   - {copy: own-image-volumes.json, dest: /etc/containers/oci/hooks.d/own-image-volumes.json}
   - {agent: host.container_disk, dest: /usr/local/lib/freehold/container-disk, mode: "0755"}
   - {copy: container-disk.json, dest: /etc/containers/oci/hooks.d/container-disk.json}
+  - {agent: host.container_limits, dest: /usr/local/lib/freehold/container-limits, mode: "0755"}
+  - {copy: container-limits.json, dest: /etc/containers/oci/hooks.d/container-limits.json}
   - {agent: host.name_server, dest: /usr/local/lib/freehold/name-server, mode: "0755"}
   - {copy: name-server.json, dest: /etc/containers/oci/hooks.d/name-server.json}
   - {src: containers.conf.j2, dest: /etc/containers/containers.conf.d/50-freehold.conf}

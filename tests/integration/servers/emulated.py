@@ -29,7 +29,7 @@ SLOW_CLOCK = "tsc=reliable tsc_early_khz=16000000"
 # What a container leaves to the machine that runs it, and what the lab has changed for that reason.
 AS_A_MACHINE = """
     set -e
-    DEBIAN_FRONTEND=noninteractive apt-get install -yq initramfs-tools linux-image-cloud-amd64 udev
+    DEBIAN_FRONTEND=noninteractive apt-get install -yq apparmor initramfs-tools linux-image-cloud-amd64 udev
     cd /etc/systemd
     find system -lname /dev/null '(' -name 'systemd-udev*' -o -name 'systemd-modules-*' ')' -delete
     rm -f /etc/containers/containers.conf.d/90-lab.conf

@@ -26,6 +26,13 @@ if signal.sigwait([signal.SIGUSR1, signal.SIGTERM]) == signal.SIGUSR1:
     while True:
         held.append(b"x" * 2**22)
 """
+SIGNALS = """
+import subprocess, sys
+print(open("/proc/self/attr/apparmor/current").read().strip())
+child = subprocess.Popen([sys.executable, "-c", "import time; time.sleep(600)"])
+child.terminate()
+print(child.wait())
+"""
 GREEDY = {
     "image": "{{ topology_order_services[0].image }}",
     "archive": "{{ topology_orders_archive }}",
@@ -142,8 +149,25 @@ def test_a_replica_gets_no_more_cpu_time_than_its_limit(server: Server) -> None:
     assert limit.split() == ["50000", "100000"]
 
 
+def test_a_replica_and_a_single_run_read_their_limits(server: Server) -> None:
+    read = "python3 -c \"print(*(open('/sys/fs/cgroup/' + name).read() for name in ('memory.max', 'cpu.max')))\""
+    single = f"/usr/local/lib/freehold/replicas/jobs.py run limited {read} </dev/null"
+    for command in (f"podman exec limited-1 {read}", single):
+        assert server.ask(command).split() == [str(128 * 2**20), "50000", "100000"]
+    shared = server.ask("systemctl show -P MemoryMax system-svc_shared.slice").strip()
+    assert server.ask(f"podman exec unlimited-1 {read}").split() == [shared, "max", "100000"]
+
+
+def test_a_replica_under_apparmor_can_signal_its_child(server: Server) -> None:
+    label, status = server.ask(f"podman exec limited-1 python3 -c {shlex.quote(SIGNALS)}").strip().splitlines()
+    assert "freehold-container" in label
+    assert status == "-15"
+    assert 'operation="signal"' not in server.ask("journalctl --boot --no-pager _TRANSPORT=kernel _TRANSPORT=audit")
+
+
 def test_a_replica_over_its_limit_is_killed_and_named(server: Server) -> None:
-    assert server.let_grow("limited") == "svc-limited@1.service"
+    # The container and its unit have the same limit.
+    assert server.let_grow("limited").startswith(("svc-limited@1.service", "libpod-payload-"))
     for command in ("status", "status limited"):
         server.wait_until_it_says(command, "killed for memory: limited@1 on node1")
 
@@ -154,7 +178,10 @@ def test_the_stores_survive_a_service_that_takes_all_memory(server: Server, full
     before = server.stores()
     if full == "global_oom":
         server.ask("systemctl set-property --runtime system-svc_shared.slice MemoryMax=infinity")
-    assert server.let_grow("unlimited") == full
+        # A container keeps the limit that it had at its start.
+        server.ask("echo max | tee /sys/fs/cgroup/system.slice/*_shared.slice/svc-unlimited@1.*/libpod-*/memory.max")
+    found = server.let_grow("unlimited")
+    assert found == full or (full != "global_oom" and found.startswith("libpod-payload-"))
     server.wait_until_it_says("status", "killed for memory: unlimited@1 on node1")
     server.wait_until_it_takes_orders()
     assert server.stores() == before
