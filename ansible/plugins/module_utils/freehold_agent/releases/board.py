@@ -24,7 +24,7 @@ DUE = "due/"
 # PROJECT has the checksum of the entries and secrets with which a Compose project was last released.
 APPLIED = "applied/"
 LEASE_SECONDS = 15
-PULL, PREPARE, SWITCH, AWAIT, WATCH = "pull", "prepare", "switch", "await", "watch"
+PULL, PREPARE, SWITCH, AWAIT, WATCH, ABANDON = "pull", "prepare", "switch", "await", "watch", "abandon"
 
 
 @dataclass(frozen=True)

@@ -16,6 +16,7 @@ from ..processes import FailedError
 from ..services.record import SINGLETONS
 from ..waiting import retried, wait_for
 from .board import (
+    ABANDON,
     AWAIT,
     DUE,
     LEASE_SECONDS,
@@ -121,10 +122,16 @@ class Follower:
         steps: dict[str, Callable[[str], None]] = {
             PULL: local.pull,
             PREPARE: local.prepare,
+            ABANDON: lambda _: self._abandon(name, local),
             AWAIT: lambda image: self._await(name, local, image),
         }
         step = steps.get(order.step) or (lambda image: local.watch(image, lambda: self._is_current(name, order)))
         self._try(name, local, order, lambda: step(order.image))
+
+    def _abandon(self, name: str, local: Local) -> None:
+        local.abandon()
+        # A service that was ready once has a record, which would start it again.
+        self._board.remove(f"{DUE}{name}/{self._host}", self._board.view())
 
     def _await(self, name: str, local: Local, image: str) -> None:
         """Wait for the replicas. A singleton has none until some host has taken its lock."""

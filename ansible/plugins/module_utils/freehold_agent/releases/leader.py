@@ -17,6 +17,7 @@ from ..etcd import UnreachableError
 from ..processes import FailedError
 from ..waiting import retried
 from .board import (
+    ABANDON,
     APPLIED,
     AWAIT,
     DUE,
@@ -43,7 +44,8 @@ class Wish:
     """What to release.
 
     The `stages` follow each other, and each has an image by service. For an empty one, the service keeps its image.
-    `started` has the images of new services that a playbook has started. `prepared` means that the migrations have run.
+    `started` has the images of new services that a playbook has started. They stop if the release fails, or at once
+    with `abandons`. `prepared` means that the migrations have run.
     `declared` has the inventory's `image` by service. With `hosts`, all other hosts stay as they are.
     `applied` has checksums for APPLIED. With `stops`, the services stop instead, until their next release.
     """
@@ -54,6 +56,7 @@ class Wish:
     prepared: bool = False
     restarts: bool = False
     stops: bool = False
+    abandons: bool = False
     declared: dict[str, str] = field(default_factory=dict)
     hosts: list[str] = field(default_factory=list)
     applied: dict[str, str] = field(default_factory=dict)
@@ -77,8 +80,12 @@ class Leader:
             self._begin()
             if self._wish.stops:
                 return self._stop()
-            self._release()
+            if self._wish.abandons:
+                self._abandon()
+            else:
+                self._release()
         except (FailedError, UnreachableError) as error:
+            self._abandon()
             raise FailedError(f"{error}\n{self._go_back()}".strip()) from None
         self._end()
         return self._has_changed
@@ -145,6 +152,14 @@ class Leader:
             self._has_changed = True
         with suppress(UnreachableError):  # the next deploy then applies everything
             self._board.write_all({APPLIED + project: checksum for project, checksum in wish.applied.items()})
+
+    def _abandon(self) -> None:
+        """Stop the new services. One that cannot start would slow down all that follows."""
+        if names := [name for name in self._wish.started if self._hosts.get(name)]:
+            self._say("step", f"stop {', '.join(names)}")
+            with suppress(FailedError, UnreachableError):
+                self._view()  # fails if another release can have the lock by now
+                self._order(ABANDON, names, is_patient=True)
 
     def _stop(self) -> bool:
         running = sorted(self._images.keys() - self._board.stops().keys())

@@ -107,7 +107,8 @@ class Local:
 
     def await_ready(self, image: str) -> None:
         """Wait for the replicas, also for those that a playbook has started."""
-        (steps := self._steps(image)).wait(steps.numbers(), is_patient=False)
+        with self._alone():  # a singleton does not move meanwhile
+            (steps := self._steps(image)).wait(steps.numbers(), is_patient=False)
         self._exits = {unit: steps.host.units.exits(unit) for unit in map(steps.service.unit, steps.numbers())}
 
     def watch(self, image: str, is_wanted: Callable[[], bool]) -> None:
@@ -124,6 +125,11 @@ class Local:
                 if has_exited or running >= seconds or unit not in units.alive():
                     del young[unit]
             time.sleep(PAUSE_SECONDS * bool(young))
+
+    def abandon(self) -> None:
+        """Stop the replicas of a new service, until a playbook removes or starts it."""
+        with self._alone():
+            self._steps("").set_stopped(is_stopped=True)
 
     def follow(self, image: str, *, is_stopped: bool) -> None:
         """Bring the service to the record. Raise FailedError only if this host does not have the image afterwards."""
