@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from freehold.model import egress, forms, tasks
 from freehold.model.calls import CALLS, HOST_NAME
+from freehold.model.check import Check
 from freehold.model.container import Container
 from freehold.model.credentials import placeholder_problems
 from freehold.model.files import file_problems
@@ -23,7 +24,7 @@ from freehold.model.schedules import MAX_SCHEDULES, Schedule
 from freehold.model.schema import json_schema
 from freehold.model.section import Place, Problem, Reader, plain
 from freehold.model.tasks import Task
-from freehold.model.volumes import GROUP, VOLUMES, WRITABLE, mounts, taken_twice
+from freehold.model.volumes import GROUP, VOLUMES, WRITABLE, mounts, taken_twice, writable_sizes
 from freehold.model.waf import Waf, read_waf
 
 MIN_HANG_SECONDS = 20
@@ -138,6 +139,8 @@ class Service(Container, frozen=True):
     Without it, a web service is ready when its port is open, so a replica that hangs stays in use. A worker is then
     ready when it has run for 5 s. With `confinement: standard`, `Host` is `localhost`, and any status below 400
     counts."""
+    start_check: Check | None = None
+    """[A command that must succeed in a new container](#start-checks) before the replica is ready."""
     metrics: MetricsPath = ""
     """Path for Prometheus, on the same port."""
     start_seconds: Annotated[int, forms.number(10, 86400)] | None = None
@@ -168,8 +171,9 @@ class Service(Container, frozen=True):
     egress: Targets = ()
     """[What the containers may connect to](#egress), next to their `needs`."""
     writable: Annotated[tuple[str, ...], WRITABLE] = ()
-    """Folders in which a container can write, such as `[/var/cache/nginx]`. Each starts with the image's content, holds
-    64 MB, counts towards `memory_mb`, and **is lost when the container stops**."""
+    """Folders in which a container can write, such as `[/var/cache/nginx]`. Each starts with the image's content,
+    counts towards `memory_mb`, and **is lost when the container stops**. `"/scratch:512"` holds 512 MiB. Without a
+    size, a folder holds 64 MiB, or half of the host's memory with `confinement: standard`."""
     volumes: Annotated[tuple[str, ...], VOLUMES] = ()
     """[Folders whose files stay](../how-to/volumes.md), such as `["uploads:/srv/uploads"]`. The service then runs on
     one host, **without failover**."""
@@ -244,6 +248,11 @@ def _hang_problems(service: Service, place: Place) -> Iterator[str]:
         yield f"{place} needs `health`, the path that is checked"
 
 
+def _start_check_problems(service: Service, place: Place) -> Iterator[str]:
+    if service.start_check and service.running_task:
+        yield f"{place} has no effect with `kind: task`: remove it"
+
+
 def _egress_problems(service: Service, place: Place) -> Iterator[str]:
     for address in egress.addresses(service.egress):
         if address.is_within(egress.NEVER):
@@ -304,7 +313,7 @@ def _volume_problems(service: Service, place: Place) -> Iterator[str]:
 
 
 def _file_problems(service: Service, place: Place) -> Iterator[str]:
-    mounted = [*(one.folder for one in mounts(service.volumes)), *(one.rstrip("/") for one in service.writable)]
+    mounted = [*(one.folder for one in mounts(service.volumes)), *writable_sizes(service.writable)]
     yield from file_problems(service.files, mounted, place)
 
 
@@ -327,11 +336,12 @@ def _publish_problems(service: Service, place: Place) -> Iterator[str]:
         yield f"{place} needs `kind: tcp`"
 
 
-_NOT_OF_JOBS = ("pre_deploy", "routes", "health", "metrics", "scaling")
+_NOT_OF_JOBS = ("pre_deploy", "routes", "health", "start_check", "metrics", "scaling")
 _CHECKS = {
     **dict.fromkeys(("command", "entrypoint", "pre_deploy"), _command_problems),
     "settings": _setting_problems,
     "hang_seconds": _hang_problems,
+    "start_check": _start_check_problems,
     "egress": _egress_problems,
     "aliases": _alias_problems,
     "placeholders": _placeholder_problems,

@@ -20,7 +20,16 @@ OF_RESOURCES = ("needs", "task", "volumes")
 # The keys that only the roles of the edge read, with `read_only`. These roles report their problems.
 OF_EDGE = ("publish", "waf", "limits")
 # The keys that only the role service or the edge's cache writes into files.
-_WRITTEN_LATE = ("image", "schedules", "hang_seconds", "writable", "aliases", "placeholders", "routes.cache")
+_WRITTEN_LATE = (
+    "image",
+    "schedules",
+    "hang_seconds",
+    "start_check",
+    "writable",
+    "aliases",
+    "placeholders",
+    "routes.cache",
+)
 
 Groups = Mapping[str, Sequence[str]]
 
@@ -114,7 +123,7 @@ def for_roles(service: Service) -> dict[str, Any]:
         "files": [plain(one, only_given=True) for one in service.files],
         "task": plain(task) | {"waits": list(map(list, task.waits))} if task else {},
     }
-    for key in (*OF_EDGE, *{"hang_seconds"}.difference(service.given)):
+    for key in (*OF_EDGE, *{"hang_seconds", "start_check"}.difference(service.given)):
         del entry[key]
     if service.kind == "job":
         entry |= {"is_job": True, "pre_deploy": entry["command"]}

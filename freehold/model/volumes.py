@@ -15,7 +15,10 @@ _FOLDER = r"(?!/(proc|sys|dev|run/secrets)(/|:|$))(/(?!\.+(/|:|\s*$))[A-Za-z0-9_
 _MOUNT = rf"\s*(?P<name>{_NAME}):(?P<folder>{_FOLDER})(:(?P<mode>ro|rw))?\s*"
 _OUTSIDE = "outside of /proc, /sys, /dev and /run/secrets"
 
-WRITABLE = forms.list_of(forms.text(_FOLDER, ""), f"folders such as [/var/cache], {_OUTSIDE}").but(verb="list")
+WRITABLE = forms.list_of(
+    forms.text(f"{_FOLDER}(:[1-9][0-9]{{0,6}})?", ""),
+    f"folders such as [/var/cache], or with a size in MiB such as ['/scratch:512'], {_OUTSIDE}",
+).but(verb="list")
 VOLUMES = forms.list_of(
     forms.text(_MOUNT, ""),
     "a list such as ['uploads:/srv/uploads', 'fonts:/fonts:ro']. A name has at most 40 lowercase letters, digits and "
@@ -37,10 +40,19 @@ def mounts(volumes: Iterable[str]) -> list[Mount]:
     return [Mount(one["name"], one["folder"].rstrip("/"), one["mode"] or "rw") for one in found if one]
 
 
+def writable_sizes(writable: Iterable[str]) -> dict[str, int]:
+    """Return the size in MiB of each folder of `writable`; 0 for one without a size."""
+    found: dict[str, int] = {}
+    for path, _, size in (one.partition(":") for one in writable):
+        folder = path.rstrip("/")
+        found[folder] = max(found.get(folder, 0), int(size or 0))
+    return found
+
+
 def taken_twice(volumes: Iterable[str], writable: Iterable[str]) -> list[str]:
     """Return the folders of volumes that are also another volume, writable or /tmp."""
     own = [one.folder for one in mounts(volumes)]
-    folders = [TEMPORARY, *(one.rstrip("/") for one in writable), *own]
+    folders = [TEMPORARY, *writable_sizes(writable), *own]
     return sorted({one for one in own if folders.count(one) > 1})
 
 

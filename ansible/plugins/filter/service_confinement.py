@@ -5,9 +5,7 @@ from typing import Any, NamedTuple
 
 from freehold.model.container import IDS, Container
 from freehold.model.section import Place, keys, parse
-from freehold.model.volumes import TEMPORARY
-
-TMPFS = "rw,nosuid,nodev,size=64m,mode=1777"
+from freehold.model.volumes import TEMPORARY, writable_sizes
 
 
 class Rule(NamedTuple):
@@ -17,14 +15,30 @@ class Rule(NamedTuple):
     option: str
 
 
-_STRICT = (
-    # This group can read the secrets.
-    Rule(f"GroupAdd={IDS}", f"--group-add={IDS}"),
-    Rule("ReadOnly=true", "--read-only"),
-    Rule("ReadOnlyTmpfs=false", "--read-only-tmpfs=false"),
-    Rule(f"Tmpfs={TEMPORARY}:{TMPFS}", f"--tmpfs={TEMPORARY}:{TMPFS}"),
-    Rule("DropCapability=all", "--cap-drop=all"),
-)
+def _tmpfs(folder: str, size_mb: int, default: str = "64m") -> str:
+    return f"{folder}:rw,nosuid,nodev,size={f'{size_mb}m' if size_mb else default},mode=1777"
+
+
+def _strict(service: Mapping[str, Any]) -> list[Rule]:
+    temporary = _tmpfs(TEMPORARY, writable_sizes(service["writable"]).get(TEMPORARY, 0))
+    return [
+        # This group can read the secrets.
+        Rule(f"GroupAdd={IDS}", f"--group-add={IDS}"),
+        Rule("ReadOnly=true", "--read-only"),
+        Rule("ReadOnlyTmpfs=false", "--read-only-tmpfs=false"),
+        Rule(f"Tmpfs={temporary}", f"--tmpfs={temporary}"),
+        Rule("DropCapability=all", "--cap-drop=all"),
+    ]
+
+
+def writable_options(service: Mapping[str, Any]) -> list[str]:
+    """Return the options of `podman run` for `writable`. Every container has /tmp, on its disk or in `confinement`."""
+    is_standard, sizes = container_of(service).is_standard, writable_sizes(service["writable"])
+    return [
+        f"--tmpfs={_tmpfs(folder, size, '50%' if is_standard else '64m')},tmpcopyup"
+        for folder, size in sorted(sizes.items())
+        if folder != TEMPORARY or (is_standard and size)
+    ]
 
 
 def container_of(service: Mapping[str, Any]) -> Container:
@@ -40,7 +54,7 @@ def confinement(service: Mapping[str, Any], replica: str) -> list[Rule]:
     return [
         Rule(f"UIDMap={users}", f"--uidmap={users}"),
         Rule(f"GIDMap={groups}", f"--gidmap={groups}"),
-        *(() if container_of(service).is_standard else _STRICT),
+        *(() if container_of(service).is_standard else _strict(service)),
         Rule("NoNewPrivileges=true", "--security-opt=no-new-privileges"),
         Rule("PidsLimit=0", "--pids-limit=0"),
     ]

@@ -5,10 +5,10 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ansible_collections.freehold.platform.plugins.filter.service_confinement import (
-    TMPFS,
     confinement,
     container_of,
     standard_options,
+    writable_options,
 )
 from ansible_collections.freehold.platform.plugins.filter.service_volumes import volume_options
 from ansible_collections.freehold.platform.plugins.filter.services import call_address
@@ -17,7 +17,6 @@ from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.s
 
 from freehold.model.needs import KINDS
 from freehold.model.trusted import trusted_ports
-from freehold.model.volumes import TEMPORARY
 
 FILES = "/etc/freehold/services/{}/files.json"
 FIRST_OPEN_PORT = 1024
@@ -26,12 +25,13 @@ FIRST_OPEN_PORT = 1024
 def container_options(service: Mapping[str, Any]) -> list[str]:
     """Return the options of `podman run`. The other words of `entrypoint` belong before the command."""
     own = container_of(service)
-    folders = sorted({folder.rstrip("/") for folder in service["writable"]} - {TEMPORARY})
     has_low_ports = own.is_standard or 0 < int(service["port"]) < FIRST_OPEN_PORT
     chosen = {"user": own.user, "stop-signal": own.stop_signal}
     return [
         *(f"--entrypoint={program}" for program in service["entrypoint"][:1]),
-        *(f"--tmpfs={folder}:{TMPFS},tmpcopyup" for folder in folders),
+        # Podman would run an image's check forever, in units that fail. `start_check` runs it instead.
+        "--no-healthcheck",
+        *writable_options(service),
         *volume_options(service),
         *(f"--add-host={name}:{service['gateway']}" for names in service["aliases"].values() for name in names),
         *["--sysctl=net.ipv4.ip_unprivileged_port_start=0"] * has_low_ports,

@@ -8,10 +8,12 @@ from dataclasses import dataclass
 from pathlib import PurePosixPath
 from typing import Any
 
+import msgspec
 from ansible_collections.freehold.platform.plugins.filter.service_confinement import container_of
 from ansible_collections.freehold.platform.plugins.filter.service_container import FILES, job_options
 from ansible_collections.freehold.platform.plugins.filter.service_volumes import SETTINGS
 from ansible_collections.freehold.platform.plugins.filter.services import preferred_hosts, replica_network
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services import start_check
 
 from freehold.model.schedules import Schedule
 from freehold.model.section import Place, parse
@@ -115,6 +117,18 @@ def _delivered(service: Mapping[str, Any], own: Mapping[str, Secret]) -> list[di
     ]
     content = json.dumps({"files": files}, indent=2) + "\n"
     return [{"content": content, "dest": FILES.format(service["name"]), "mode": "0600", "secret": True}] * bool(files)
+
+
+def _start_check(service: Mapping[str, Any], own: Mapping[str, Secret]) -> dict[str, Any]:
+    """Return `start_check` as freehold_agent/checks/program.py reads it."""
+    check = dict(service["start_check"])
+    if name := check.pop("secret"):
+        text = own[name].value if name in own else "exit 1"  # preflight names a missing secret
+        try:
+            check["command"] = msgspec.json.decode(text, type=list[str])
+        except msgspec.DecodeError:
+            check["command"] = ["/bin/sh", "-c", text]
+    return check
 
 
 def _job(container: Mapping[str, Any], image: str) -> dict[str, Any]:
@@ -252,16 +266,22 @@ def service_files(
             elif _runs_once(service):
                 files.append({"src": "service.container.j2", "dest": f"{unit}-pre-deploy.container", "vars": container})
         files += _schedule_files(service)
+        if "start_check" in service:
+            check = json.dumps(_start_check(service, own), indent=2) + "\n"
+            files.append({"content": check, "dest": f"{home}/{start_check.FILE}", "mode": "0600", "secret": True})
+        else:
+            absent.append(f"{home}/{start_check.FILE}")
         absent += [RUNNER_LINK.format(name)] * (not service["least"])
     return {"files": files, "directories": directories, "purge": purge, "absent": absent}
 
 
 def without_contents(service: Mapping[str, Any]) -> dict[str, Any]:
-    """Return a service without its `files` and init scripts."""
+    """Return a service without its `files`, its init scripts and the command of its `start_check`."""
     needs = service["needs"]
     if (postgres := needs.get("postgres")) and postgres.get("init"):
         needs = {**needs, "postgres": {**postgres, "init": []}}
-    return {**service, "files": [], "needs": needs}
+    check = {"start_check": service["start_check"] | {"command": []}} if "start_check" in service else {}
+    return {**service, "files": [], "needs": needs, **check}
 
 
 def secret_clashes(services: list[dict[str, Any]], stored: Mapping[str, Any], needs: Mapping[str, Any]) -> list[str]:
@@ -280,8 +300,12 @@ def secret_clashes(services: list[dict[str, Any]], stored: Mapping[str, Any], ne
 
 
 def missing_file_secrets(services: list[dict[str, Any]], stored: Mapping[str, Any]) -> list[str]:
-    """Return a message for each secret that `files` names, and that `service_secrets` lacks."""
+    """Return a message for each secret that `files` or `start_check` names, and that `service_secrets` lacks."""
     return [
+        f"`start_check` of {one['name']} needs the secret {name}: run `freehold secrets set {one['name']} {name}`"
+        for one in services
+        if (name := one.get("start_check", {}).get("secret")) and name not in current(stored, one["name"])
+    ] + [
         f"`files` of {service['name']} needs the secret {one.secret}: "
         f"run `freehold secrets set {service['name']} {one.secret}`"
         for service in services

@@ -64,10 +64,13 @@ def call_address(number: int, prefix: str) -> str:
     return f"{prefix}.{calls.NETWORK}.{number}"
 
 
-def start_waves(services: Sequence[Entry], names: Collection[str]) -> list[list[str]]:
-    """Return some services in groups, each of which waits only for earlier ones."""
-    waves = order.waves({one["name"]: one["after"] for one in services})
-    return [chosen for wave in waves if (chosen := [name for name in wave if name in names])]
+def start_waves(services: Sequence[Entry], names: Collection[str], *, with_awaited: bool = False) -> list[list[str]]:
+    """Return some services in groups, each of which waits only for earlier ones. `with_awaited` adds all such."""
+    after, wanted = {one["name"]: one["after"] for one in services}, set(names)
+    waves = order.waves(after)
+    for wave in reversed(waves) if with_awaited else ():
+        wanted.update(other for name in wanted.intersection(wave) for other in after[name])
+    return [chosen for wave in waves if (chosen := [name for name in wave if name in wanted])]
 
 
 def ordered_services(services: Sequence[Entry]) -> list[str]:

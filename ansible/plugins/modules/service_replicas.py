@@ -43,7 +43,8 @@ description:
   - C(retired) stops surplus replicas, each after its last request. If a service was removed or has a new number, it
     stops all its replicas and deletes its network, settings and secrets. Run it before the units are removed. It
     closes the volumes that leave this host, and backs up those that move to another.
-  - C(first) starts services without a record like C(running), and does not touch other services.
+  - C(first) starts services without a record like C(running). Of the other given services, it only starts missing
+    replicas.
   - C(running) starts missing replicas and waits until they are ready. It does not touch running ones, but returns the
     services whose replicas run with older files than the host has. For a service without a record, it first runs the
     one-off container, and records the service when its replicas are ready. It opens the volumes before all that.
@@ -98,7 +99,7 @@ options:
 RETURN = r"""
 did: {description: The changes in words., returned: always, type: list}
 broken: {description: The reason for each service that has failed., returned: always, type: dict}
-unprepared: {description: Those of them whose volumes or one-off container have failed., returned: always, type: list}
+unprepared: {description: Those whose volumes or one-off container or first check failed., returned: always, type: list}
 stale: {description: Services whose replicas run with older files., returned: always, type: list}
 """
 
@@ -165,7 +166,7 @@ class Host:
             self._name_stopped()
         else:
             self._follow_stops()
-            self._run()
+            self._run(only_starts=state == "first")
             if state == "running":
                 self._keep_timers()
                 self._notice_releases()
@@ -231,15 +232,16 @@ class Host:
                 for warning in self._volume("close", name, *["moves"] * (name in self._platform["all_volumes"])):
                     self._module.warn(warning)
 
-    def _run(self) -> None:
+    def _run(self, *, only_starts: bool) -> None:
         self._each(self._open_volumes)
         first, deploying, started = self._params["unrecorded"], self._params["deploying"], self._units.started()
         oldest = {one.service: min(one.start_times(started), default=math.inf) for one in self._all}
-        stale = [one for one, since in oldest.items() if one.name not in deploying and since < one.changed_at()]
+        later = [one.name for one in oldest if one.name in deploying or (only_starts and one.name not in first)]
+        stale = [one for one, since in oldest.items() if one.name not in later and since < one.changed_at()]
         # A new database has no tables yet.
         renewed = [one.name for one in stale if oldest[one] < one.needs_changed_at()]
         idle = [one.name for one in oldest if stopped.since(one.name) < one.needs_changed_at()]
-        idle = [name for name in idle if name not in deploying]
+        idle = [name for name in idle if name not in later]
         self._each(Steps.prepare, of=first + renewed + idle, is_locked=False)
         self._each(lambda one: stopped.forbid(one.service.name), of=[] if self._module.check_mode else idle)
         self.unprepared = list(self.broken)
@@ -250,15 +252,22 @@ class Host:
         self._each(lambda one: starting.update({one.service: one.start(started)}), of=now)
 
         def wait(one: Steps) -> None:
+            # A service without a record has never been ready, even if an earlier run has started it.
+            is_new = one.service.name in first and one.service not in stale and not self._module.check_mode
             # A strict service of a released inventory may exit until its stores are up.
-            one.wait(starting[one.service], is_patient=not one.service.is_standard)
+            one.wait(one.numbers() if is_new else starting[one.service], is_patient=not one.service.is_standard)
             one.wait(one.take_requests(), is_patient=True)
 
         self._each(wait, Steps.stop_leftover, of=now)
         self._each(Steps.take_requests, of=set(deploying) - now)
         self.stale = [one.name for one in stale if one.name not in self.unprepared]
-        # New files can be the repair.
-        self.broken = {name: why for name, why in self.broken.items() if name not in self.stale}
+        # New files can be the repair. A later step reports the services that this one only starts.
+        excused = {*self.stale, *(later if only_starts else ())}
+        self.broken = {name: why for name, why in self.broken.items() if name not in excused}
+        self.unprepared = [name for name in self.unprepared if name not in excused]
+        # Those that wait for a check do not start without it.
+        checked = [one["name"] for one in self._params["services"] if one.get("start_check", {}).get("required")]
+        self.unprepared += [name for name in checked if name in first and name in self.broken.keys() - self.unprepared]
         self._record([one.name for one in oldest if one.name in first and one.name not in self.broken])
 
     def _stand_by_first(self, one: Steps) -> None:

@@ -6,8 +6,8 @@
     services: "{{ __service_own }}"
     tolerant: "{{ __service_is_tolerant | default(false) }}"
     images: "{{ __service_wave_images }}"
-    unrecorded: "{{ __service_wave }}"
-    declared: "{{ __service_own | items2dict('name', 'image') }}"
+    unrecorded: "{{ __service_wave | intersect(__service_new) | sort }}"
+    declared: "{{ __service_own | selectattr('name', 'in', __service_new) | items2dict('name', 'image') }}"
     platform: "{{ __service_platform }}"
   vars:
     __service_own: >-

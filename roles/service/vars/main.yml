@@ -45,17 +45,18 @@ __service_by: >-
   {{ lookup('ansible.builtin.env', 'FREEHOLD_OPERATOR') or lookup('ansible.builtin.env', 'SUDO_USER')
      or lookup('ansible.builtin.pipe', 'id -un') }}
 
-# The services of all hosts that have never run, and whose image must be found first. A host that did not answer has no
-# record.
+# The services of all hosts that have never run. A host that did not answer has no record.
+__service_new: >-
+  {{ ansible_play_hosts | map('extract', hostvars, ['__service_recorded', 'unrecorded']) | select('defined')
+     | flatten }}
+# Those whose image must be found first.
 __service_unresolved: >-
-  {{ __service_all | select('freehold.platform.to_look_up')
-     | selectattr('name', 'in', ansible_play_hosts | map('extract', hostvars, ['__service_recorded', 'unrecorded'])
-                                | select('defined') | flatten) }}
-# The new services that start on one host first, in this order.
+  {{ __service_all | select('freehold.platform.to_look_up') | selectattr('name', 'in', __service_new) }}
+# The new services that start on one host first, in this order. Those that they wait for are among them: after a failed
+# first deploy, these have a record, but do not run.
 __service_waves: >-
   {{ __service_all | freehold.platform.start_waves(
-       ansible_play_hosts | map('extract', hostvars, ['__service_recorded', 'unrecorded']) | select('defined') | flatten
-       | intersect(__service_all | freehold.platform.ordered_services)) }}
+       __service_new | intersect(__service_all | freehold.platform.ordered_services) | sort, with_awaited=true) }}
 # The services for which this host does what only one host does.
 __service_led: "{{ __service_here | freehold.platform.led_by(inventory_hostname, groups, ansible_play_hosts) }}"
 __service_prepared: >-
@@ -177,6 +178,9 @@ __service_agent:
   services: "{{ __service_here | freehold.platform.keeper_services(groups, topology_service_network_prefix) }}"
   watched: "{{ __service_here | freehold.platform.watched_services(topology_service_network_prefix) }}"
 __service_programs:
+  - {copy: end-back-off, dest: "{{ __service_agent_dir }}/end-back-off", mode: "0755"}
+  - {agent: checks.program, dest: "{{ __service_agent_dir }}/checks.py", mode: "0755"}
+  - {src: check.service.j2, dest: /etc/systemd/system/freehold-check@.service}
   - {agent: jobs.program, dest: "{{ __service_agent_dir }}/jobs.py", mode: "0755"}
   # Runners that are older than this file are replaced. Those of 0.1.0 behave the same, until tasks/ changes that.
   - {agent: tasks.runner, dest: "{{ __service_agent_dir }}/task_runner.py",

@@ -80,3 +80,20 @@
         @app.task
         def add(a, b):
             return a + b
+- name: checked
+  confinement: standard
+  command: *idle
+  drain_seconds: 0
+  user: "1000"
+  working_dir: /tmp/own
+  files: [{path: /run/variables/MOTD, content: "two\nlines", variable: MOTD}]
+  writable: ["/scratch:100", /cache, "/tmp:8"]
+  start_check: {secret: CHECK, timeout_seconds: 3}
+- {name: own-check, confinement: standard, image: with-check, command: *idle, drain_seconds: 0,
+   start_check: {of_image: true, listens: true}}
+- {name: unchecked, confinement: standard, image: with-check, command: *idle, drain_seconds: 0}
+- {name: lenient, command: *idle, drain_seconds: 0, start_check: {command: [no-such-program], required: false}}
+- name: crashing
+  command: [sh, -c, "test -e /data/fixed && exec sleep infinity"]
+  volumes: ["crashing:/data"]
+  drain_seconds: 0

@@ -1,6 +1,7 @@
 """What containers can do with each confinement, started from the units and files that the role service writes."""
 
 import copy
+import json
 import os
 from collections.abc import Iterator
 from pathlib import Path
@@ -17,7 +18,12 @@ from tests.integration.containers.host import REGISTRY, Host, running
 pytestmark = pytest.mark.slow("three minutes", "applications")
 
 ENTRIES: list[dict[str, Any]] = yaml.safe_load(Path(__file__).with_name("entries.yml").read_text("utf-8"))
-SECRETS = {"plain": {"KEY": [Secret(1, GIVEN, "", "", "secret").stored()]}}
+CHECK = """: hunter2; echo "$(id -u) $PWD $MOTD" >>/tmp/tried; echo hunter2; if [ -e /tmp/hang ]; then sleep 999; fi
+    test -e /tmp/healthy"""
+SECRETS = {
+    "plain": {"KEY": [Secret(1, GIVEN, "", "", "secret").stored()]},
+    "checked": {"CHECK": [Secret(1, GIVEN, "", "", json.dumps(["sh", "-c", CHECK], indent=1)).stored()]},
+}
 TEXT = "{{ kept }} $as %it is"
 RUN = "/usr/local/lib/freehold/replicas/jobs.py run"
 # The bits of model.container.CAPABILITIES.
@@ -29,9 +35,9 @@ def host(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Host]:
     with running(tmp_path_factory.mktemp("containers")) as one:
         one.add_image("with-volumes", "VOLUME /var/lib/nginx /fresh")
         one.add_image("annotated", "LABEL freehold.disk_mb=64", "--annotation=freehold.disk_mb=64")
-        one.ask(
-            "for name in uploads chosen database; do install -dm777 /var/lib/freehold-volumes/$name/open/data; done"
-        )
+        one.add_image("with-check", "HEALTHCHECK --interval=1s CMD test -e /healthy", "--format=docker")
+        for name in ("uploads", "chosen", "database", "crashing"):
+            one.ask(f"install -dm777 /var/lib/freehold-volumes/{name}/open/data")
         one.configure(ENTRIES, service_secrets=SECRETS)
         one.ask(f"""echo '{{"registry": "{REGISTRY}"}}' >/etc/freehold/replicas.json""")
         yield one
@@ -191,6 +197,74 @@ def test_the_keys_of_an_entry_take_effect(host: Host) -> None:
     with pytest.raises(LabError, match="No space left"):
         host.inside("chosen", "head -c 20M /dev/zero | tee /tmp/large >/fresh/large")
     assert host.ask("systemctl stop svc-chosen@1; cat /var/lib/freehold-volumes/chosen/open/data/stopped") == "quit"
+
+
+def test_a_writable_folder_has_its_size_or_half_of_the_memory(host: Host) -> None:
+    start(host, "checked")
+    sizes = host.inside("checked", "df --output=size -m /scratch /tmp /cache; grep MemTotal /proc/meminfo").split()
+    assert sizes[1:3] == ["100", "8"]
+    assert int(sizes[3]) == pytest.approx(int(sizes[5]) / 2048, abs=2)
+
+
+def wait_for_result(host: Host, service: str, text: str) -> None:
+    host.ask(soon(f'result=$(cat /run/freehold-checks/{service}-1/result) && test "$result" = "{text}"'))
+
+
+def test_a_check_runs_like_the_command_until_it_passes_and_again_after_a_crash(host: Host) -> None:
+    start(host, "checked")
+    wait_for_result(host, "checked", "its health check ends with status 1")
+    assert host.inside("checked", "head -2 /tmp/tried; touch /tmp/hang") == "1000 /tmp/own two\nlines"
+    wait_for_result(host, "checked", "its health check takes more than 3 s")
+    host.inside("checked", "rm /tmp/hang; touch /tmp/healthy")
+    wait_for_result(host, "checked", "")
+    host.ask(soon("! systemctl is-active freehold-check@svc-checked@1"))
+    assert host.inside("checked", "pgrep -cfx 'sleep 999' || true") == "0"
+    host.ask("podman kill checked-1")
+    wait_for_result(host, "checked", "its health check ends with status 1")
+    host.ask("systemctl stop svc-checked@1")
+    assert host.ask("systemctl list-units --all --no-legend --state=failed,active 'freehold-check*'") == ""
+    readable = (
+        "runuser -u nobody -- grep -rlsD skip hunter2 /etc/freehold /etc/containers /run /var/lib/containers/*/db*"
+    )
+    assert host.ask(f"{readable} || true; journalctl --all | grep -v runuser | grep hunter2 || true") == ""
+
+
+def test_the_check_of_an_image_runs_only_on_demand_and_after_it_listens(host: Host) -> None:
+    for service in ("unchecked", "own-check"):
+        start(host, service)
+    wait_for_result(host, "own-check", "it listens on no port yet")
+    host.ask("podman exec -d own-check-1 python3 -m http.server")
+    wait_for_result(host, "own-check", "its health check ends with status 1")
+    host.inside("own-check", "touch /healthy")
+    wait_for_result(host, "own-check", "")
+    assert host.ask("systemctl list-units --all --no-legend | grep -cE '[0-9a-f]{64}.*[.]timer' || true") == "0"
+
+
+def test_a_replica_does_not_wait_for_a_check_that_is_not_required(host: Host) -> None:
+    start(host, "lenient")
+    host.ask(soon("journalctl -u freehold-check@svc-lenient@1 | grep -q 'a program that the image lacks'"))
+    wait_for_result(host, "lenient", "")
+
+
+def test_restarts_back_off_until_a_run_has_lasted(host: Host) -> None:
+    def shown(name: str) -> str:
+        return host.ask(f"systemctl show -P {name} svc-crashing@1")
+
+    host.ask("systemctl start --no-block svc-crashing@1")
+    host.ask(soon("test $(systemctl show -P NRestarts svc-crashing@1) -ge 4"))
+    host.ask("touch /var/lib/freehold-volumes/crashing/open/data/fixed")
+    assert float(shown("RestartUSecNext").removesuffix("s")) > 5
+    host.ask(soon("podman exec crashing-1 sleep 1"))
+    host.ask("sleep 60; podman kill crashing-1")
+    host.ask(soon("test $(systemctl show -P NRestarts svc-crashing@1) = 1"))
+    host.ask("systemctl stop svc-crashing@1; rm /var/lib/freehold-volumes/crashing/open/data/fixed")
+
+
+def test_a_singleton_with_a_single_start_is_not_started_again(host: Host) -> None:
+    host.ask("install -D /dev/null /run/freehold-single-starts/crashing; systemctl reset-failed")
+    host.ask("systemctl start --no-block svc-crashing@1")
+    host.ask(soon("systemctl is-failed svc-crashing@1"))
+    assert host.ask("sleep 3; rm /run/freehold-single-starts/*; systemctl show -P NRestarts svc-crashing@1") == "0"
 
 
 def test_nginx_answers_with_its_delivered_settings(host: Host) -> None:

@@ -18,7 +18,7 @@ UNTOUCHED = {"claim-address.service", "elastic-ip.service", "freehold-wal@.servi
 # Roles adjust them, but they are no part of the platform.
 DEBIAN = {"apt-daily-upgrade.service"}
 # They listen on no port, and follow a unit that is listed.
-FOLLOWERS = {"announce-address.service", "waf-audit.service"}
+FOLLOWERS = {"announce-address.service", "freehold-check@.service", "waf-audit.service"}
 # `freehold status` shows these only after they have failed.
 AUXILIARY = ("*-answers.service", "*-exporter.service", "host-figures.service")
 

@@ -23,7 +23,8 @@
   command: [serve]
   entrypoint: [env, nice]
   pre_deploy: [migrate]
-  writable: [/cache]
+  writable: [/cache, "/scratch:512"]
+  start_check: {command: [ping], secret: "", of_image: false, listens: true, timeout_seconds: 9, required: true}
   confinement: standard
   user: "1000:1000"
   working_dir: /srv

@@ -26,6 +26,10 @@ def test_a_line_cannot_control_the_terminal():
     ("entries", "cause"),
     [
         ([*lines("a", "KeyError: 'DATABASE_URL'"), ENDED], "A variable is not set"),
+        (
+            [*lines("a", "a"), {"MESSAGE": "Main process exited, status=127/n/a"}, {"MESSAGE": "Deactivated"}],
+            "lacks the program",
+        ),
         (lines("a", "exec /app: exec format error"), "another architecture"),
         ([{"MESSAGE": "Error: crun: executable file `web` not found in $PATH"}, ENDED], "lacks the program"),
         ([*lines("a", "migrated"), {"MESSAGE": "svc-a@1.service: Deactivated successfully."}], "`kind: job`"),

@@ -77,6 +77,8 @@ def machine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Machine:
     (locks := tmp_path / "locks").mkdir()
     for module in (host, program):
         monkeypatch.setattr(module, "LOCKS", locks)
+        monkeypatch.setattr(module, "SINGLE_STARTS", tmp_path / "single")
+    host.SINGLE_STARTS.mkdir()
     one = Machine(tmp_path)
     for module in (host, program):
         monkeypatch.setattr(module, "run", one.run)
@@ -149,3 +151,16 @@ def test_it_leaves_a_host_where_it_does_not_keep_running(
     monkeypatch.setattr(progress, "STUCK_SECONDS", 0.5)
     assert not has_ended(program.Keeper(machine.configure("worker")), rounds=100)
     assert (bool(machine.running), bool(machine.locks)) == (stays, stays)
+
+
+def test_it_gets_a_single_start_on_a_host_that_it_has_left_for_that_reason(
+    machine: Machine, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """tests/integration/containers shows that systemd then does not start it again."""
+    monkeypatch.setattr(progress, "STUCK_SECONDS", 0.05)
+    monkeypatch.setattr(progress, "glob", SimpleNamespace(escape=str, glob=lambda _: []))
+    monkeypatch.setattr(program, "LEFT_DELAY_SECONDS", 0)
+    single: list[bool] = []
+    monkeypatch.setattr(program.Keeper, "_start", lambda *_: single.append((host.SINGLE_STARTS / "solo").exists()))
+    assert not has_ended(program.Keeper(machine.configure("worker")), rounds=40)
+    assert (single[0], single[-1]) == (False, True)

@@ -30,10 +30,20 @@ def explain(entries: list[dict[str, object]]) -> str:
     last = next((container for container, _ in reversed(texts) if container), "")
     # Without a line of its own, Podman has said why it did not start.
     lines = [text for container, text in texts if container == last][-LINES:]
-    ends = [text for container, text in texts if not container and re.search("status=|Deactivated|oom-kill", text)]
+    ends = [text for text in _ends(entries) if re.search("status=|Deactivated|oom-kill", text)]
     shown = "\n".join(dict.fromkeys(lines) if not last else lines + ends[-1:])
     cause = next((cause for pattern, cause in CAUSES if re.search(pattern, shown)), "")
     return f"{shown}\nLikely cause: {cause}" if cause else shown
+
+
+def _ends(entries: list[dict[str, object]]) -> list[str]:
+    """Return systemd's lines on how runs ended. When a crash ends the back-off, it also reports a success."""
+    found, has_failed = [], False
+    for text in (_text(one.get("MESSAGE")) for one in entries if "CONTAINER_ID" not in one):
+        if re.search("status=|oom-kill|Failed with result", text) or ("Deactivated" in text and not has_failed):
+            found.append(text)
+        has_failed = "Main process exited" in text or (has_failed and not re.search("Deactivated|Failed with", text))
+    return found
 
 
 def _text(message: object) -> str:
@@ -44,8 +54,7 @@ def _text(message: object) -> str:
 
 def has_crashed(unit: str, seconds: float) -> bool:
     """Return whether the last run of a unit has ended with another status than 0."""
-    ends = (str(one.get("MESSAGE")) for one in reversed(_entries(unit, seconds)) if "CONTAINER_ID" not in one)
-    return "Failed" in next((text for text in ends if re.search("Failed with result|Deactivated", text)), "Failed")
+    return not any("Deactivated" in text for text in _ends(_entries(unit, seconds))[-1:])
 
 
 def last_words(unit: str, seconds: float) -> str:

@@ -16,7 +16,7 @@ from typing import Any
 
 from ..processes import FailedError, run, succeeds
 from ..waiting import retried
-from . import stopped
+from . import start_check, stopped
 from .exits import last_words
 
 QUADLETS = "/etc/containers/systemd/freehold"
@@ -32,6 +32,8 @@ LOCK_SECONDS = 120
 REMEMBERED = "/var/lib/freehold/replicas.json"
 # Has a file for each singleton whose lock this host has. Without it, systemd does not start the replica.
 LOCKS = Path("/run/freehold-singletons")
+# Has a file for each singleton that systemd does not start again after a short run (the role's file end-back-off).
+SINGLE_STARTS = Path("/run/freehold-single-starts")
 SINGLETONS = "freehold-singletons.service"
 # A worker without a health check is ready when it has run for this long.
 STEADY_SECONDS = 5
@@ -168,6 +170,7 @@ class Service:
             f"{QUADLETS}/svc-{self.name}.network",
             f"{QUADLETS}/svc-{self.name}@.container",
             f"{HOME}/{self.name}/files.json",
+            f"{HOME}/{self.name}/{start_check.FILE}",
             *glob.glob(f"{HOME}/{self.name}/*.env"),
             *glob.glob(f"{HOME}/{self.name}/secrets*/*"),
         ]
@@ -202,8 +205,18 @@ class Units:
         return time.monotonic() - int(shown["ActiveEnterTimestampMonotonic"]) / 1e6
 
     def exits(self, unit: str) -> int:
-        """Return how often systemd has started a unit again."""
+        """Return how often systemd has started a unit again since its last run that lasted."""
         return int(run("systemctl", "show", "--property=NRestarts", "--value", unit, check=False) or 0)
+
+    def hurry(self, unit: str) -> None:
+        """Let a replica that keeps ending start again at once, and with short pauses."""
+        self._forget_exits(unit)
+        run("systemctl", "start", "--no-block", unit, check=False)
+
+    def _forget_exits(self, *units: str) -> None:
+        self.reset(*units)
+        for unit in units:
+            (SINGLE_STARTS / unit.removeprefix("svc-").partition("@")[0]).unlink(missing_ok=True)
 
     def alive(self) -> list[str]:
         """Return the units of replicas that run or that systemd will start again."""
@@ -267,7 +280,7 @@ class Units:
 
     def start(self, *units: str) -> None:
         """Start units in parallel, and return when all run or one has failed."""
-        self.reset(*units)
+        self._forget_exits(*units)
         began = time.monotonic()
         if not succeeds("systemctl", "start", *units):
             said = (last_words(unit, time.monotonic() - began) for unit in units)

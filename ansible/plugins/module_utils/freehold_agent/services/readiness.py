@@ -8,12 +8,15 @@ from contextlib import closing
 
 from ..processes import FailedError
 from ..waiting import wait_while
+from . import start_check
 from .exits import last_words
-from .host import STEADY_SECONDS, Service, Units
+from .host import SINGLE_STARTS, STEADY_SECONDS, Service, Units
 from .proxy import PASSED, HostProxy
 
 HEALTH_TIMEOUT_SECONDS = 5
 MAX_EXITS = 3
+# A database that is stopped while it sets up a new volume never finishes that, so it gets this long.
+SET_UP_SECONDS = 3600
 
 
 def ask_health(service: Service, replica: int) -> tuple[int, str]:
@@ -44,6 +47,12 @@ def is_ready(service: Service, replica: int) -> str:
 
 
 def _problem(units: Units, proxy: HostProxy, service: Service, replica: int) -> str:
+    # A replica that has ended has no result, and can start again between these steps.
+    before = start_check.problem(service.name, replica)
+    return before or _serving_problem(units, proxy, service, replica) or start_check.problem(service.name, replica)
+
+
+def _serving_problem(units: Units, proxy: HostProxy, service: Service, replica: int) -> str:
     if not (service.health or service.is_web):
         is_steady = units.running_seconds(service.unit(replica)) >= STEADY_SECONDS
         return "" if is_steady else f"it does not keep running for {STEADY_SECONDS} s"
@@ -64,7 +73,11 @@ def wait_ready(
     With `max_exits`, a replica that exits so often fails at once.
     """
     seconds, unit, began = service.start_seconds or seconds, service.unit(replica), time.monotonic()
-    image, before = f"Its image is {service.image}\n" if service.image else "", max_exits and units.exits(unit)
+    image = f"Its image is {service.image}\n" if service.image else ""
+    # Its next start could be a minute away, although the reason for its exits is gone.
+    if (before := units.exits(unit)) >= MAX_EXITS or (SINGLE_STARTS / service.name).exists():
+        units.hurry(unit)
+        before = units.exits(unit)
 
     def problem() -> str:
         found = _problem(units, proxy, service, replica)
@@ -73,5 +86,10 @@ def wait_ready(
             raise FailedError(f"{unit} {how}. {image}{last_words(unit, time.monotonic() - began)}")
         return found
 
-    if left := wait_while(problem, seconds):
+    left = wait_while(problem, seconds)
+    if left == start_check.SETTING_UP:
+        wait_while(lambda: problem() == start_check.SETTING_UP, SET_UP_SECONDS - seconds)
+        left = wait_while(problem, seconds)
+        seconds = round(time.monotonic() - began)
+    if left:
         raise FailedError(f"{unit} is not ready after {seconds} s: {left}\n{image}{units.journal(unit)}")

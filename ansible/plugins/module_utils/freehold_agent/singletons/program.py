@@ -24,7 +24,7 @@ from typing import Any
 
 from ..etcd import UnreachableError
 from ..processes import FailedError, notify_systemd, run
-from ..services.host import LOCKS, SINGLETONS, Service, Units
+from ..services.host import LOCKS, SINGLE_STARTS, SINGLETONS, Service, Units
 from ..services.proxy import HostProxy, stop_after_last_request
 from ..waiting import wait_while
 from .locks import LEASE_SECONDS, Lock, Locks
@@ -37,6 +37,9 @@ WATCHDOG_SECONDS = 10
 LATE_SECONDS = 2
 # A host that has given its singletons away takes a free lock only as the last one, and that for this long.
 LEFT_SECONDS, LEFT_DELAY_SECONDS = 600, 30
+# For this long after a singleton did not keep running on a host, each turn of that host is a single start. Otherwise a
+# service that runs nowhere would begin again with short pauses on each host.
+SUSPECT_SECONDS = 1800
 WORKER, WEB = "worker", "web"
 LOGGER = logging.getLogger("singletons")
 
@@ -89,6 +92,7 @@ class Keeper:
         self._starting: set[str] = set()
         self._progress: dict[str, Progress] = {}
         self._reluctant_until: dict[str, float] = {}
+        self._suspect_until: dict[str, float] = {}
         self._is_ending = False
         self._read()
 
@@ -139,7 +143,8 @@ class Keeper:
         now = time.monotonic()
         self._free_since = {name: self._free_since.get(name, now) for name in self._singletons if name not in locks}
         for name in {*locks, *(file.name for file in LOCKS.glob("*"))} - self._singletons.keys():
-            (LOCKS / name).unlink(missing_ok=True)
+            for folder in (LOCKS, SINGLE_STARTS):
+                (folder / name).unlink(missing_ok=True)
             if name in locks and locks[name].host == self._host:
                 self._locks.release(name, locks[name])
         for name, one in self._singletons.items():
@@ -151,6 +156,8 @@ class Keeper:
                     LOGGER.info("%s: this host has its lock", name)
                     self._leaving.discard(name)
                     self._progress.pop(name, None)
+                    if now < self._suspect_until.get(name, 0):
+                        (SINGLE_STARTS / name).touch()
                     self._start(one.service)
                 else:
                     self._stand_by(one.service, lock)
@@ -184,7 +191,7 @@ class Keeper:
         if is_stuck and one.hosts[1:] and name not in self._leaving:
             LOGGER.error("%s: it has not kept running here for %d s, so another host tries", name, STUCK_SECONDS)
             self._leaving.add(name)
-            self._reluctant_until[name] = now + LEFT_SECONDS
+            self._reluctant_until[name], self._suspect_until[name] = now + LEFT_SECONDS, now + SUSPECT_SECONDS
 
     def _hold(self, service: Service, lock: Lock) -> None:
         if service.name in self._leaving or (self._is_ending and not service.is_web):
@@ -204,12 +211,14 @@ class Keeper:
             self._stop(service, self._stop_now)
             return
         (LOCKS / service.name).unlink(missing_ok=True)
+        self._units.reset(service.unit(1))  # a single start leaves it failed
         self._locks.release(service.name, lock)
         self._leaving.discard(service.name)
         LOGGER.info("%s: this host has released its lock", service.name)
 
     def _stand_by(self, service: Service, lock: Lock | None) -> None:
-        (LOCKS / service.name).unlink(missing_ok=True)
+        for folder in (LOCKS, SINGLE_STARTS):
+            (folder / service.name).unlink(missing_ok=True)
         if not lock or not service.cgroups():
             return
         if not service.is_web:

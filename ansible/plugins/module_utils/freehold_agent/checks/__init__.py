@@ -1,0 +1,1 @@
+"""Run the `start_check` of a service in its new containers."""
