@@ -7,6 +7,7 @@ from freehold.compose import known_images
 from freehold.compose.project import Project
 from freehold.compose.service import Service
 
+_ALWAYS = ("always", "unless-stopped", "any")
 _WORD = r"(?<![a-z])({})(?![a-z])"
 ENDS = re.compile(
     _WORD.format(
@@ -16,8 +17,17 @@ ENDS = re.compile(
 )
 # Commands that end, and clients that the image of a store also has.
 _SHORT = re.compile(
-    r"\s*((\S*/)?(ba)?sh -\w*c\s+)?(\S*/)?(exit|true|echo|mkdir|chmod|cp|touch|mc|mongo(sh|import|restore)?|psql|mysql)"
-    r"(\s|$)"
+    r"\s*((\S*/)?(ba)?sh -\w*c\s+)?(\S*/)?"
+    r"(exit|true|echo|mkdir|chmod|chown|cp|ln|rm|touch|mc|mongo(sh|import|restore)?|psql|mysql)(\s|$)"
+)
+# Words of a shell that are no command.
+_SYNTAX = re.compile(r"\s*(?:(?:then|else|do|fi|done|esac)(?!\S)|[{}()])\s*")
+# Names that say that a service is a server, or only holds the keys that others share.
+_SERVERS = re.compile(_WORD.format(r"web\w*|www|app|api|(back|front)end|php|nginx|caddy|apache|proxy|bot|queue|agent"))
+_TEMPLATES = re.compile(r"(.*[-_.])?(base|common|defaults?|shared|template|anchor)")
+# Their default command is a shell or a prompt.
+_BARE = re.compile(
+    r"(docker\.io/)?(library/)?(alpine|busybox|debian|ubuntu|fedora|bash|node|python|ruby|golang|rust)([:@].*)?"
 )
 STAYS = re.compile(
     _WORD.format(
@@ -28,13 +38,23 @@ STAYS = re.compile(
 
 
 def find(project: Project, routed: Collection[Service]) -> None:
-    """Give `kind: job` to the services that end. Ask where only a name or a command suggests it."""
+    """Give `kind: job` to the services that end. Ask where the file does not show whether one does."""
     awaited = {key for one in project.applications for key in one.awaited}
-    for one in project.applications:
+    for one in list(project.applications):
+        may_end = one not in routed and not _serves(one, project)
         if kind := one.extension.text("kind"):
             is_job = kind == "job"
+        elif one.key not in awaited and may_end and _is_idle(one, project):
+            one.outcome, is_job = "left out, because it has no command. To run it, give it `restart: always`", False
+            one.entry, one.secrets, one.problems, one.notes, one.questions = {}, {}, [], [], []
+            project.applications.remove(one)
         else:
-            is_job = one.key in awaited or (one not in routed and not _serves(one, project) and _ends(one))
+            is_job = one.key in awaited or (may_end and _ends(one))
+            if may_end and not is_job and not one.previous and _is_unclear(one, project):
+                one.questions.append(
+                    f"Keep {one.key} running, and start it again whenever it ends? If it should run once for each "
+                    "deploy, give it `x-freehold: {kind: job}`."
+                )
         if is_job:
             one.entry = {key: value for key, value in one.entry.items() if key not in ("port", "health")}
             one.entry["kind"] = "job"
@@ -53,18 +73,59 @@ def _is_store(service: Service) -> bool:
 
 def _last_command(service: Service) -> str:
     """Return the command that decides whether a service ends: of `migrate && serve`, the second."""
-    return re.split(r"&&|;|\n", " ".join(service.words("entrypoint") + service.words("command")).strip("; \n"))[-1][
-        :1000
-    ]
+    script = _script(service)
+    if re.search(r"\bwhile (true|:|sleep)[^\n]*?[;\n]\s*do\b", script[-10_000:]):
+        return "while"
+    parts = (part[:1000] for part in reversed(re.split(r"&&|;|\n", script)))
+    commands = (part[found.end() :] if (found := _SYNTAX.match(part)) else part for part in parts)
+    return next(filter(str.strip, commands), "")
+
+
+def _script(service: Service) -> str:
+    return " ".join(service.words("entrypoint") + service.words("command"))
+
+
+def _restart(service: Service) -> str:
+    return service.fields.below("deploy").below("restart_policy").text("condition") or service.fields.text("restart")
+
+
+def _lends_its_image(service: Service, project: Project) -> bool:
+    """Return whether another service runs its image with a command."""
+    return any(one is not service and one.source == service.source and _script(one) for one in project.applications)
+
+
+def _is_used(service: Service, project: Project) -> bool:
+    """Return whether the file checks it, configures it for the platform, or gives its address to another service."""
+    others = (item for one in project.applications if one is not service for item in one.environment.items())
+    is_described = service.fields.values.get("healthcheck") or service.extension.values
+    return bool(is_described) or any(service.is_named_in(name, value) for name, value in others)
+
+
+def _is_idle(service: Service, project: Project) -> bool:
+    """Return whether it only holds keys for others, or a shell for `docker compose run`."""
+    if _script(service) or service.previous or _restart(service) in _ALWAYS or _is_used(service, project):
+        return False
+    if _TEMPLATES.fullmatch(service.key):
+        others = [one for one in project.applications if one is not service]
+        is_needed = any(service.key in one.dependencies for one in others)
+        return not is_needed and any(one.source == service.source for one in others)
+    return bool(_BARE.fullmatch(service.fields.text("image"))) and "build" not in service.fields.values
+
+
+def _is_unclear(service: Service, project: Project) -> bool:
+    """Return whether nothing shows that it keeps running. An image that is run as it is counts as a server."""
+    text = f"{service.key} {_last_command(service)}".lower()
+    if _restart(service) in _ALWAYS or STAYS.search(text) or _SERVERS.search(service.key.lower()):
+        return False
+    is_changed = _script(service) or _restart(service) or _lends_its_image(service, project)
+    return bool(is_changed) and not known_images.is_tool(service) and not _is_used(service, project)
 
 
 def _ends(service: Service) -> bool:
-    condition = service.fields.below("deploy").below("restart_policy").text("condition")
-    restart = condition or service.fields.text("restart")
-    last = _last_command(service)
+    restart, last = _restart(service), _last_command(service)
     text = f"{service.key} {last}".lower()
     is_named, is_never_restarted = ENDS.search(text) or _SHORT.match(last), restart in ("no", "none", "false")
-    if restart in ("always", "unless-stopped", "any") or (STAYS.search(text) and not ENDS.search(service.key)):
+    if restart in _ALWAYS or (STAYS.search(text) and not ENDS.search(service.key)):
         return False
     if not is_named and not is_never_restarted:
         return False
@@ -89,8 +150,21 @@ def _awaited(service: Service, project: Project) -> list[Service]:
     """Return those in `depends_on`. A job also awaits the stores, since under Compose they start next to it."""
     found = [one for one in project.applications if one.key in service.dependencies]
     stores = [one for one in project.applications if service.is_job and not one.is_job and _is_store(one)]
-    # A store with dependencies could wait for the job.
-    return found + [one for one in stores if one.networks & service.networks and not one.dependencies]
+    stores = [one for one in stores if one.networks & service.networks]
+    # A store may wait for jobs, such as one that prepares its volume. These must not wait for it in turn.
+    before = {one: _dependencies(one, project) for one in project.applications if stores and _is_store(one)}
+    is_early = any(service in others for others in before.values())
+    return found + [
+        one for one in stores if not before[one] or (not is_early and all(other.is_job for other in before[one]))
+    ]
+
+
+def _dependencies(service: Service, project: Project) -> list[Service]:
+    """Return those in its `depends_on`, in theirs, and so on."""
+    reached = [service]
+    for one in reached:
+        reached += [other for other in project.applications if other.key in one.dependencies and other not in reached]
+    return reached[1:]
 
 
 def _waits_for_its_image(job: Service, project: Project) -> bool:

@@ -34,7 +34,6 @@ OF_HOST += " deploy.resources.reservations.devices"
 USUAL = {"network_mode": "bridge|default", "ipc": "private|shareable", "security_opt": "no-new-privileges([:=]true)?"}
 # Programs ask for these to lock memory or to change priorities, and run without them.
 OPTIONAL_CAPABILITIES = "AUDIT_WRITE DAC_READ_SEARCH IPC_LOCK MKNOD NET_RAW SYS_NICE SYS_PTRACE SYS_RESOURCE"
-_SETS_UP = re.compile(r"(?i)rs\.initiate|replSetInitiate|create database|\bmc mb\b")
 _NO_ACCESS = (
     f"replicas have no access to the host or to other containers. If the program works without it, {ONLY_LOCAL}"
 )
@@ -82,11 +81,6 @@ def _extra_hosts(service: Service) -> dict[str, str]:
 
 def report(service: Service) -> None:
     """Add a note or a problem for each key that is not mapped. An unknown key is a problem."""
-    if found := _SETS_UP.search(" ".join(service.fields.below("healthcheck").texts("test"))):
-        service.problems.append(
-            f"healthcheck: it also sets up the server with `{found[0]}`, but such checks do not run. Move that command "
-            "to a service with `x-freehold: {kind: job}`."
-        )
     deploy = service.fields.below("deploy")
     resources = deploy.below("resources")
     build = service.fields.below("build")

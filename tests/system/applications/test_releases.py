@@ -205,8 +205,20 @@ def test_a_stopped_project_stays_stopped_until_it_is_started(hello: Project) -> 
 
 def test_a_failed_first_deploy_leaves_no_entry(hello: Project) -> None:
     other, before = Project(hello.site, "other"), stored(hello.site)
+    since = int(time.time())
     assert "KeyError: 'SIGNING_KEY'" in run(*other.prepare("exits"), status=1)
     assert (stored(hello.site), other.replicas()) == (before, [])
+    # The hosts have stopped it themselves, before the playbook that removes it.
+    ask = f"sudo journalctl --unit=freehold-releases --since=@{since} | grep -c 'other-web: stopped other-web$'"
+    assert set(hello.site.ask_all(hello.site.groups["app"], ask).values()) == {"1\n"}
+
+
+def test_a_job_waits_until_a_service_is_healthy_also_after_a_failed_first_deploy(hello: Project) -> None:
+    with removed_afterwards(hello.site, "awaited"):
+        project = Project(hello.site, "awaited")
+        assert "the job fails" in run(*project.prepare("fails"), status=1)
+        run(*project.prepare(FIRST))
+        assert [key for key, _ in project.replicas()] == ["store"]
 
 
 def test_two_deploys_run_at_once(hello: Project) -> None:
