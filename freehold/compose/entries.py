@@ -5,6 +5,7 @@ from typing import Any
 
 from freehold.compose import (
     calls,
+    checks,
     egress,
     extension,
     images,
@@ -45,6 +46,7 @@ def fill(project: Project) -> None:
     jobs.find(project, {one.service for one in proxied})
     volumes.fill(project)
     web.fill(project, proxied)
+    checks.fill(project)
     for one in project.applications:
         _complete(one, project)
 

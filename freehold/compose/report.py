@@ -67,6 +67,8 @@ def _facts(service: Service) -> Iterator[tuple[str, object]]:
     for port in uses.texts(entry, "publish.port"):
         yield "publish", f"port {port} of the edge is open to {', '.join(uses.texts(entry, 'publish.allow'))}"
     yield "ready", entry.get("health") or "when its port is open" * bool(entry["routes"])
+    if (check := entry.get("start_check")) and check.get("required", True):
+        yield "ready", "when its health check passes" if check.keys() & {"secret", "of_image"} else "when it listens"
     yield "after", ", ".join(entry.get("after", []))
     yield "calls", ", ".join(host for host, name in entry.get("calls", {}).items() if name != service.name)
     yield "metrics", entry.get("metrics")

@@ -3,6 +3,7 @@
 import hashlib
 import json
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -136,6 +137,8 @@ def run(inventory: str, change: Change, lock: Path, address: str) -> Broken:
             with locked(lock):
                 broken = site.apply(running)
         if failed := broken.unprepared.intersection(names, broken.reasons):
+            with suppress(UserError):  # the way back stops them too, but later
+                releases.release(inventory, {"started": _wish(change, running)["started"], "abandons": True})
             raise releases.RefusedError(broken.reasons[min(failed)])
         releases.release(inventory, _wish(change, running), host="" if site else found.host, address=address)
     except (releases.RefusedError, CommandError) as error:

@@ -264,11 +264,16 @@ def crashing(listed: list[dict[str, str]]) -> dict[str, str]:
     young = [line["unit"] for line in listed if fnmatch.fnmatch(line["unit"], "svc-*@*") and not _is_steady(line)]
     shown = run("systemctl", "show", "--property=Id,NRestarts,ExecMainStartTimestampMonotonic", *young) if young else ""
     replicas = [dict(line.split("=", 1) for line in block.splitlines()) for block in shown.split("\n\n") if block]
+    # The pause before a restart grows to a minute.
+    pausing = {line["unit"] for line in listed if line["sub"] == "auto-restart"}
     return {
         one["Id"].removesuffix(".service"): f"crashing ({one['NRestarts']} restarts)"
         for one in replicas
         if int(one["NRestarts"]) >= CRASHES
-        and time.monotonic() - int(one["ExecMainStartTimestampMonotonic"]) / 1e6 < STEADY_SECONDS
+        and (
+            one["Id"] in pausing
+            or time.monotonic() - int(one["ExecMainStartTimestampMonotonic"]) / 1e6 < STEADY_SECONDS
+        )
     }
 
 
