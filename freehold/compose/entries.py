@@ -1,6 +1,7 @@
 """Give each service the entry with which it runs as under `docker compose up`."""
 
 import math
+import re
 from typing import Any
 
 from freehold.compose import (
@@ -15,6 +16,7 @@ from freehold.compose import (
     ports,
     program_keys,
     proxies,
+    proxy_files,
     settings,
     stores,
     volumes,
@@ -58,6 +60,8 @@ def _complete(service: Service, project: Project) -> None:
         "aliases": {store.kind: store.service.hosts for store in used if store.kind != "rabbitmq"},
         "calls": calls.of(service, project),
         "after": jobs.after(service, project),
+        # The project's own code is rolled back as it is with the platform's database. Other programs may not cope.
+        "take_back": bool(service.entry.get("volumes") and service.source.context and not _is_store(service)),
         "settings": settings.split(service),
     }
     service.entry |= {key: value for key, value in optional.items() if value}
@@ -67,6 +71,14 @@ def _complete(service: Service, project: Project) -> None:
     routes = service.entry["routes"]  # web.py has completed those of `x-freehold`
     extension.apply(service)
     service.entry["routes"] = routes
+
+
+def _is_store(service: Service) -> bool:
+    """Return whether a built image is, or starts from, that of a store."""
+    bases = proxy_files.bases(service)
+    return bool(known_images.store_port(service)) or any(
+        re.fullmatch("|".join(known_images.STORES), one) for one in bases
+    )
 
 
 def _replicas(service: Service, project: Project) -> dict[str, Any]:

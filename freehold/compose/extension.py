@@ -13,7 +13,7 @@ from freehold.compose.settings import COMMANDS
 REPLACING = (
     *("kind", "number", "port", "health", "metrics", "routes", "hosts", "replicas", "scaling", "memory_mb", "cpus"),
     *("drain_seconds", "egress", "secrets", "pre_deploy_secrets", "aliases", "schedules", "waf", "limits", "publish"),
-    *("hang_seconds", "confinement", "singleton", "start_seconds", "disk_mb"),
+    *("hang_seconds", "confinement", "singleton", "start_seconds", "disk_mb", "take_back"),
 )
 COMBINED = ("name", "skip", "needs", "settings", "writable", "calls", "replace", *COMMANDS)
 # Lists, for which a single name is enough.

@@ -16,7 +16,7 @@ PARTS = _NETWORK | _STORES | {"podman", "autoscaler", "platform"}
 _INSIDE = (
     *("image", "archive", "deploy_on_change", "settings", "files", "command", "entrypoint", "pre_deploy", "user"),
     *("working_dir", "init", "read_only", "cap_add", "cap_drop", "shm_mb", "disk_mb", "extra_hosts", "stop_signal"),
-    *("writable", "schedules", "after", "start_check"),
+    *("writable", "schedules", "after", "start_check", "take_back"),
 )
 _OF_ROUTES = ("routes", "waf", "limits")
 _OF_REPLICAS = (

@@ -177,6 +177,9 @@ class Service(Container, frozen=True):
     volumes: Annotated[tuple[str, ...], VOLUMES] = ()
     """[Folders whose files stay](../how-to/volumes.md), such as `["uploads:/srv/uploads"]`. The service then runs on
     one host, **without failover**."""
+    take_back: bool = False
+    """Whether a failed deploy starts the previous image although the service can write to `volumes`. Leave it off if a
+    new image converts those files, as that of a database does."""
 
     @property
     def gets_requests(self) -> bool:

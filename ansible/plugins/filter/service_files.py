@@ -409,8 +409,12 @@ def release_leaders(services: list[dict[str, Any]], groups: dict[str, list[str]]
     return {
         "hosts": {one["name"]: preferred_hosts(one, groups) for one in services},
         "prepared": [one["name"] for one in services if _runs_once(one)],
-        "keep_files": [one["name"] for one in services if any(each.mode == "rw" for each in mounts(one["volumes"]))],
+        "keep_files": [one["name"] for one in services if not one["take_back"] and _writes_volume(one)],
     }
+
+
+def _writes_volume(service: Mapping[str, Any]) -> bool:
+    return any(one.mode == "rw" for one in mounts(service["volumes"]))
 
 
 def _moving(service: Mapping[str, Any], network_prefix: str) -> dict[str, Any]:

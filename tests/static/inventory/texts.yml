@@ -5,6 +5,7 @@
   image: registry.example.com/app:1
   archive: ""
   deploy_on_change: true
+  take_back: true
   kind: web
   hosts: app
   replicas: 1

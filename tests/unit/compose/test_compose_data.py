@@ -169,3 +169,12 @@ def test_a_larger_disk_needs_a_grant(shop: Shop) -> None:
 @pytest.mark.parametrize("image", ["localhost/freehold-compose/billing-web", "freehold-compose/shop-web:latest"])
 def test_the_build_of_a_project_is_no_image_for_others(shop: Shop, image: str) -> None:
     assert "`build`" in "".join(shop.plan(f"web: {{image: '{image}'}}").applications[0].problems)
+
+
+def test_only_the_own_code_goes_back_by_itself_on_its_volume(shop: Shop) -> None:
+    shop.write({"Dockerfile": "FROM python:3", "sql/Dockerfile": "FROM docker.io/mariadb:11"})
+    found = shop.entries(
+        "web: {build: ., volumes: ['aa:/a']}, main: {build: sql, volumes: ['bb:/a']},"
+        "wiki: {image: wiki, volumes: ['cc:/a']}"
+    )
+    assert [key for key, entry in found.items() if entry.get("take_back")] == ["web"]

@@ -41,7 +41,7 @@ INVENTORY = Inventory(
 ONLY_ITS_OWN = (
     "kind number port health metrics hosts replicas scaling memory_mb cpus drain_seconds aliases schedules waf limits "
     "publish hang_seconds skip settings writable entrypoint command pre_deploy confinement singleton start_seconds "
-    "disk_mb replace"
+    "disk_mb replace take_back"
 )
 
 
