@@ -1,12 +1,13 @@
 """The hosts of a lab, which are podman's containers: describe, create, start and remove them."""
 
 import json
+import shlex
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from freehold.lab import cgroups, images, volumes
+from freehold.lab import cgroups, images, network, volumes
 from freehold.lab.cgroups import hybrid_cgroups
 from freehold.lab.debian import USER
 from freehold.lab.machine import LabError, run
@@ -145,7 +146,7 @@ def create(lab: LabState, spec: HostSpec) -> None:
             *cgroups.placing(lab),
             *(argument for key, value in labels.items() for argument in ("--label", f"freehold.{key}={value}")),
             *(argument for bind in binds for argument in ("--volume", bind)),
-            *(image, "/bin/sh", "-c", boot_command()),
+            *(image, "/bin/sh", "-c", boot_command(spec.address)),
         )
         root = Path(podman("mount", container).strip())
         _personalize(lab, root, spec)
@@ -223,16 +224,19 @@ def remove(lab: LabState, name: str) -> None:
     podman("rm", "--force", "--ignore", "--time", "0", container_of(lab, name))
 
 
-def boot_command() -> str:
+def boot_command(address: str = "") -> str:
     """Return the command that prepares a container and then starts systemd in it.
 
     - podman mounts a tmpfs over the journal, which must outlive a power cut. So it is unmounted.
     - If this machine has cgroups of both versions, the host gets only version 2, which podman needs there. It can read
       its memory and limits of version 1 in /run/cgroup1.
+    - A host with an `address` gets the IPv6 address that belongs to it, unless IPv6 is disabled.
     - In the first minutes, the host has a low CPU weight, so that running hosts still answer in time.
     """
     loops = f"for n in $(seq 0 {LOOP_DEVICES - 1}); do mknod -m 0600 /dev/loop$n b 7 $n; done"
     steps = ["umount /var/log/journal", loops]
+    if address:
+        steps.append(f"{{ {shlex.join(network.add_ipv6(address, 'eth0'))} || true; }}")
     if hybrid_cgroups():
         steps += [
             "mount -o remount,bind,rw /sys/fs/cgroup/cpu",

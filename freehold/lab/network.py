@@ -101,12 +101,34 @@ def remove(lab: LabState) -> None:
         run("nft", "delete", "table", "inet", lab.network)
 
 
-def keep_gateway(lab: LabState) -> None:
-    """Give the lab's bridge a MAC address that stays.
+def has_ipv6() -> bool:
+    """Return whether the kernel of this machine, and so of the hosts, has IPv6."""
+    return Path("/proc/net/if_inet6").exists()
 
-    Otherwise it has that of one host's link. When this host loses power, the others cannot reach this machine until
-    their ARP entries expire, for up to half a minute.
+
+def ipv6_address(address: str) -> str:
+    """Return the private IPv6 address that belongs to an address of a lab, such as fd46:1:2::17 for 10.1.2.17.
+
+    Only this machine and the hosts reach it. Podman's own IPv6 would make this machine a router, which then loses the
+    route that it has learnt from its network.
+    """
+    _, high, low, host = address.split(".")
+    return str(ipaddress.IPv6Address(f"fd46:{high}:{low}::{host}"))
+
+
+def add_ipv6(address: str, interface: str) -> list[str]:
+    """Return the command that gives an interface its `ipv6_address`. It fails where IPv6 is disabled."""
+    return ["ip", "-6", "address", "replace", f"{ipv6_address(address)}/64", "dev", interface, "nodad"]
+
+
+def keep_gateway(lab: LabState) -> None:
+    """Give the lab's bridge its IPv6 address, and a MAC address that stays.
+
+    Otherwise it has the MAC address of one host's link. When this host loses power, the others cannot reach this
+    machine until their ARP entries expire, for up to half a minute.
     """
     for link in json.loads(run("ip", "-j", "-4", "address", "show", "to", f"{lab.prefix}.1", root=False)):
         if name := link.get("ifname"):
             run("ip", "link", "set", name, "address", Path("/sys/class/net", name, "address").read_text().strip())
+            with contextlib.suppress(LabError):
+                run(*add_ipv6(f"{lab.prefix}.1", name))

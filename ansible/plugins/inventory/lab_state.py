@@ -13,7 +13,7 @@ from freehold import paths
 from freehold.ansible_compat.deepcopy_patch import share_strings
 from freehold.controller.fleet import Fleet
 from freehold.controller.state_folders import lab_of
-from freehold.lab import ssh
+from freehold.lab import network, ssh
 from freehold.lab.state import DOCUMENTATION_PREFIX
 
 DOCUMENTATION = r"""
@@ -59,6 +59,8 @@ class InventoryModule(BaseInventoryPlugin):
         variables: dict[str, Any] = {
             "lab_name": lab.name,
             "lab_prefix": lab.description().get("prefix", DOCUMENTATION_PREFIX),
+            # The hosts have private IPv6 addresses, so nobody else gets in by these.
+            "topology_ipv6": network.has_ipv6(),
             "topology_state_dir": str(lab.state),
             "ansible_ssh_private_key_file": str(lab.key),
             "ansible_ssh_common_args": shlex.join(ssh.arguments(lab)),
