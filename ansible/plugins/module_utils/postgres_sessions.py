@@ -21,6 +21,8 @@ SETTINGS = {
     "transaction_timeout": "0",
     "idle_session_timeout": "0",
     "idle_in_transaction_session_timeout": "0",
+    # After a restore or an upgrade no standby runs yet, and none can until this session has set its password.
+    "synchronous_commit": "local",
 }
 # For PGOPTIONS, or `options` of a connection.
 OPTIONS = " ".join(f"-c {name}={value}" for name, value in SETTINGS.items())

@@ -324,14 +324,34 @@ class Member:
         if self._module.check_mode:
             return
         if self.is_primary:
+            if "synchronous_mode_strict" in due:
+                self._prepare_strictness(is_strict=due["synchronous_mode_strict"])
+                due = patch()
             # The other hosts compare at the same moment. They must see the difference, so that they wait.
             time.sleep(3)
-            status, text = self._api.ask(self._here, "/config", "PATCH", due)
-            if status != 200:
-                raise ApiError(f"PATCH /config: {status} {text}")
+            self._patch(due)
         self._wait(f"the primary's host has not changed {words} (it must be part of this run)", lambda: not patch())
         # Patroni compares the configuration with the running server right after it has loaded it.
         time.sleep(3)
+
+    def _patch(self, changes: dict[str, Any]) -> None:
+        status, text = self._api.ask(self._here, "/config", "PATCH", changes)
+        if status != 200:
+            raise ApiError(f"PATCH /config: {status} {text}")
+
+    def _prepare_strictness(self, *, is_strict: bool) -> None:
+        """Keep writes from waiting for standbys that are not there."""
+        if is_strict:
+            # New standbys are still copying the data. They may need the inventory's password for that.
+            Databases(self._module, self.did).ensure()
+            self._wait("no standby streams from this primary", self._has_standby)
+        elif self._api.get(self._here, "/config").get("synchronous_mode_strict") and not self._has_standby():
+            # Patroni 4.0 stops waiting for any standby only when the synchronous mode is turned off as well.
+            self._patch({"synchronous_mode": False})
+            self._wait("the primary still waits for a standby", lambda: not Databases(self._module, []).waits())
+
+    def _has_standby(self) -> bool:
+        return any(self._status(name).get("replication_state") == "streaming" for name in self._awaited)
 
     def reloaded(self) -> None:
         """Make Patroni and PostgreSQL load a renewed certificate."""
@@ -463,6 +483,12 @@ class Databases:
         if not self._module.check_mode:
             for statement in statements:
                 cursor.execute(statement)
+
+    def waits(self) -> bool:
+        """Return whether commits wait for a standby."""
+        with self._session("postgres") as cursor:
+            cursor.execute("SHOW synchronous_standby_names")
+            return bool(cursor.fetchone()[0])
 
     def ensure(self) -> None:
         """Create or update the users, the pooler's access, and the databases."""

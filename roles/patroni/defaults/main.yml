@@ -6,6 +6,8 @@ patroni_loop_wait: 2
 patroni_disk_timeout: 30
 patroni_retry_timeout: 3
 patroni_maximum_lag: 268435456
+patroni_synchronous_strict: >-
+  {{ groups['postgres'] | default([]) | difference(groups['replica'] | default([])) | length >= 3 }}
 patroni_memory_percent: 25
 patroni_max_connections: "{{ 500 if topology_has_trusted_database | bool else 100 }}"
 patroni_wal_mb: 512

@@ -29,6 +29,14 @@ argument_specs:
           acknowledged commits in any case.
         type: int
         default: 268435456
+      patroni_synchronous_strict:
+        description: >-
+          Whether a commit always waits until a second host has it, by default with three or more data hosts. Writes
+          then wait while no standby runs. With C(false), the primary confirms them alone, and its disk has the only
+          copy.
+        type: bool
+        default: >-
+          {{ groups['postgres'] | default([]) | difference(groups['replica'] | default([])) | length >= 3 }}
       patroni_memory_percent:
         description: >-
           PostgreSQL's share of the memory that the data tier has on the host, in percent. Other services of the tier

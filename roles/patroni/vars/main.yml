@@ -79,6 +79,7 @@ __patroni_dynamic:
   maximum_lag_on_failover: "{{ patroni_maximum_lag | int }}"
   primary_start_timeout: 0
   synchronous_mode: quorum
+  synchronous_mode_strict: "{{ patroni_synchronous_strict | bool }}"
   synchronous_node_count: 1
   failsafe_mode: true
   # The primary keeps WAL for each absent data host, for any length of time but only up to max_slot_wal_keep_size.
