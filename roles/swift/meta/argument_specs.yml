@@ -11,6 +11,10 @@ argument_specs:
         description: Swift refuses uploads that would leave less free disk space than this, in MiB.
         type: int
         default: 2048
+      swift_deleted_days:
+        description: Number of days for which a deleted object can be brought back, while the disk has room.
+        type: int
+        default: 14
       swift_default_quota_mb:
         description: Quota in MiB of each bucket that has no C(quota_mb). With 0, it has none (docs/how-to/quotas.md).
         type: int

@@ -19,9 +19,9 @@
 - name: Configure Swift
   freehold.platform.config_files:
     files:
-      - {agent: swift.lists, dest: "{{ __swift_program | dirname }}/swift_lists.py"}
       - {agent: swift.node, dest: "{{ __swift_program }}", mode: "0755"}
       - {copy: swift.conf, dest: /etc/swift/swift.conf}
+      - {copy: internal.conf, dest: /etc/swift/internal.conf}
       - {src: swift.service.j2, dest: /etc/systemd/system/swift.service}
       - {content: "{{ __swift_node | to_nice_json }}\n", dest: /etc/swift/node.json}
       - {src: rsyncd.conf.j2, dest: /etc/swift/rsyncd.conf}

@@ -23,6 +23,11 @@ __swift_node:
   peers: "{{ __swift_peers | map('extract', __swift_nodes) }}"
   ports: "{{ __swift_ports }}"
   cache_port: "{{ __swift_cache_port }}"
+  deleted: {days: "{{ swift_deleted_days | int }}", reserved_mb: "{{ swift_reserved_mb | int }}"}
+# The buckets whose deleted objects are kept. Backups have their own history.
+__swift_keeping: >-
+  {{ topology_all_buckets | map(attribute='name') | reject('in', topology_needs.volume_buckets) | list
+     if swift_deleted_days | int > 0 else [] }}
 
 __swift_playing: "{{ topology_storage_hosts | select('in', ansible_play_hosts_all) }}"
 # The state of the unit on each host before this run has started it; empty if the run has failed there.

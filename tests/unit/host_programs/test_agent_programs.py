@@ -42,7 +42,7 @@ def test_a_program_has_exactly_the_modules_that_it_imports(module: str) -> None:
             origin = resolve_name("." * node.level + (node.module or ""), name.rpartition(".")[0])
             imported |= {origin, *(f"{origin}.{one.name}" for one in node.names)} & MODULES.keys()
     assert sources.keys() == imported
-    assert program(module).startswith("#!/usr/bin/python3") or module == "swift.lists"
+    assert program(module).startswith("#!/usr/bin/python3")
 
 
 def test_every_module_is_installed_and_no_package_has_code() -> None:

@@ -3,6 +3,8 @@
 
 Started one by one, each of these ten programs would need its own copy of Swift's code in memory, or a second of CPU
 time for each run. This program ends when a server ends, and systemd starts it again.
+
+swift-node undelete BUCKET PREFIX SECONDS    bring back what was deleted since then, and print the keys as JSON
 """
 
 from __future__ import annotations
@@ -27,14 +29,17 @@ from swift.common import utils
 from swift.common.daemon import run_daemon
 from swift.common.ring import RingData
 from swift.common.swob import HTTPForbidden
-from swift.common.wsgi import run_wsgi
+from swift.common.wsgi import loadapp, run_wsgi
 from swift.container.replicator import ContainerReplicator
 from swift.container.updater import ContainerUpdater
 from swift.obj.auditor import ObjectAuditor
 from swift.obj.replicator import ObjectReplicator
 from swift.obj.updater import ObjectUpdater
 
-CONFIG, CACHE, DEVICE = Path("/etc/swift"), Path("/var/cache/swift"), Path("/var/lib/swift/disk")
+from . import deleted, lists  # noqa: F401  (the container server's configuration names `lists`)
+from .deleted import DEVICE
+
+CONFIG, CACHE = Path("/etc/swift"), Path("/var/cache/swift")
 KINDS = ("account", "container", "object")
 # Its modification time shows when the other hosts last had all objects of this one.
 COPIED = CACHE / "copied"
@@ -43,6 +48,10 @@ PARTITION_BITS = 4
 
 Job = Callable[[], object]
 App = Callable[[dict[str, Any], object], object]
+
+
+def _settings() -> dict[str, Any]:
+    return dict(json.loads((CONFIG / "node.json").read_text(encoding="utf-8")))
 
 
 def write_rings(node: dict[str, Any]) -> None:
@@ -115,11 +124,17 @@ def write_metrics() -> None:
     new.replace(CACHE / "metrics")
 
 
+def expire_deleted() -> None:
+    """Remove the deleted objects that are no longer kept."""
+    deleted.expire(**_settings()["deleted"])
+
+
 # Seconds between the starts of two passes.
 JOBS: dict[Job, int] = {
     partial(once, ContainerReplicator, "container"): 30,
     partial(once, ContainerUpdater, "container"): 31,
     write_metrics: 59,
+    expire_deleted: 53,
     copy_objects: 61,
     partial(once, ObjectUpdater, "object"): 127,
     partial(once, AccountReplicator, "account"): 131,
@@ -147,12 +162,11 @@ def fork(job: Callable[..., object], *arguments: object) -> BaseProcess:
 
 def main() -> str:
     """Return the reason why this host's Swift has stopped."""
-    node = json.loads((CONFIG / "node.json").read_text(encoding="utf-8"))
+    node = _settings()
     (DEVICE / "tmp").mkdir(parents=True, exist_ok=True)
     if not COPIED.exists():
         COPIED.touch()
     write_rings(node)
-    sys.path.append(str(Path(__file__).parent))  # the servers load swift_lists from there
     prepare_forks()
     programs = [
         ["memcached", f"--listen={node['address']}", f"--port={node['cache_port']}", "--memory-limit=8", "--threads=1"],
@@ -171,5 +185,15 @@ def main() -> str:
     return f"<3>A server has ended: {', '.join(name for name, server in servers.items() if not server.is_alive())}"
 
 
+def undelete(bucket: str, prefix: str, since: str) -> str | None:
+    """Bring back what this host has kept, or return an error. A proxy without filters takes objects as they were."""
+    proxy = loadapp(str(CONFIG / "internal.conf"), allow_modify_pipeline=False)
+    try:
+        print(json.dumps(list(deleted.undelete(proxy, bucket, prefix, float(since)))))
+    except OSError as error:
+        return str(error)
+    return None
+
+
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(undelete(*sys.argv[2:]) if sys.argv[1:2] == ["undelete"] else main())
