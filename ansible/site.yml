@@ -26,6 +26,10 @@
       ansible.builtin.import_role: {name: topology, tasks_from: idle_stores}
       tags: [always]
 
+    - name: Compare the default limits with what runs
+      ansible.builtin.import_role: {name: topology, tasks_from: default_limits}
+      tags: [always]
+
     - name: Check this controller's downloads
       ansible.builtin.import_tasks: tasks/downloads.yml
       tags: [always]

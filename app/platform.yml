@@ -135,6 +135,7 @@ sample_shop_application:
     - name: orders
       key_patterns: ["orders:*"]
       password: "{{ orders_valkey_password }}"
+  keycloak_sign_up: true
   keycloak_client_scopes:
     - {name: orders, audience: orders}
   keycloak_machines:

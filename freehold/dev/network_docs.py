@@ -19,7 +19,10 @@ SOURCES = {"any": "everybody", "controller": "controller"}
 def page() -> str:
     """Return the page with tables that match the access matrix."""
     topology = specs.read(paths.ROLES / "topology").defaults
-    optional = [{**line, "why": f"{line['why']}, with `{line['with']}`"} for line in components.optional_access(PORTS)]
+    optional = [
+        {**line, "why": f"{line['why']}, with `{line['with']}`"} if "with" in line else line
+        for line in components.optional_access(PORTS)
+    ]
     access = components.access(PORTS, PORTS["ssh"]) + optional
     tables: dict[str, Callable[..., Iterator[str]]] = {"servers": _servers, "connections": _connections}
     return fill(PAGE, lambda name: tables[name](access, topology["topology_tiers"]))

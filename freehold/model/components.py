@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 
 Ports = Mapping[str, int]
 Row = dict[str, Any]
-# The group of the hosts that store logs. New inventories also call it `logs`; in older ones, that name is the user's.
+# The group of the hosts that store logs. The templates also call it `logs`, but that name alone is the user's.
 LOGS = "loki"
 
 
@@ -271,21 +271,21 @@ def access(port: Ports, ansible_port: int) -> list[Row]:
 
 
 def optional_access(port: Ports) -> list[Row]:
-    """Return the default of `topology_optional_access`. A row applies only if a variable in its `with` is set."""
+    """Return the default of `topology_optional_access`. A row with `with` applies only if that variable is set."""
+    # An inventory that replaces `topology_access` needs these too.
+    always = [
+        _row("edge", "edge", [port["haproxy_peers"]], "bans"),
+        _row("edge", "edge", [port["public_certificate"]], "public certificate"),
+        _row("app", "postgres", [port["postgres"]], "databases without a login"),
+    ]
     rows = [
         ("topology_calls", _row("app", "app", [port["host_proxy"], port["host_proxy_calls"]], "calls of services")),
-        ("haproxy_ban_after", _row("edge", "edge", [port["haproxy_peers"]], "bans")),
-        (
-            "haproxy_acme or haproxy_acme_routes",
-            _row("edge", "edge", [port["public_certificate"]], "public certificate"),
-        ),
         ("haproxy_http3", _row("any", "edge", [port["https"]], "HTTP/3", protocol="udp")),
-        ("topology_has_trusted_database", _row("app", "postgres", [port["postgres"]], "databases without a login")),
         ("topology_dns_zone", _row("any", "edge", [53], "name server")),
         ("topology_dns_zone", _row("any", "edge", [53], "name server", protocol="udp")),
         ("topology_bgp_address", _row("any", "edge", [3784, 4784], "BFD", protocol="udp")),
     ]
-    return [row | {"with": variable} for variable, row in rows]
+    return always + [row | {"with": variable} for variable, row in rows]
 
 
 def endpoints(port: Ports) -> dict[str, Row]:

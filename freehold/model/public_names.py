@@ -10,7 +10,7 @@ from freehold.model.routes import is_wildcard, wildcard_of
 
 # What `missing_certificate` needs of an edge host.
 VARIABLES = (
-    *("topology_url", "topology_operators_url", "haproxy_certificate"),
+    *("topology_url", "topology_operators_url", "topology_is_public", "haproxy_certificate"),
     *("haproxy_acme", "haproxy_acme_routes", "haproxy_acme_names", "haproxy_acme_dns"),
 )
 _NAME = r"(\*\.)?([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)+[a-z]([a-z0-9-]*[a-z0-9])?"
@@ -53,7 +53,7 @@ def missing_certificate(host: str, variables: Mapping[str, Any]) -> str:
     """
     name, listed = host.lower(), variables.get("haproxy_acme_names")
     own = [urlsplit(variables.get(key) or "").hostname for key in ("topology_url", "topology_operators_url")]
-    needed = []
+    routes, needed = variables.get("haproxy_acme_routes", ""), []
     if variables.get("haproxy_certificate"):
         return f"{name} gets your own certificate: check that the file in `haproxy_certificate` has this name"
     if not _is_public(name):
@@ -61,7 +61,7 @@ def missing_certificate(host: str, variables: Mapping[str, Any]) -> str:
     if not _is_on(variables.get("haproxy_acme")):
         if name in own:
             needed.append("add `haproxy_acme: true`")
-        elif not _is_on(variables.get("haproxy_acme_routes")):
+        elif not _is_on(variables.get("topology_is_public") if routes == "" else routes):
             needed.append("add `haproxy_acme_routes: true`")
     if listed and not {name, wildcard_of(name)} & set(listed):
         needed.append("add the name to `haproxy_acme_names`")

@@ -4,14 +4,11 @@ import json
 import subprocess
 import time
 import uuid
-from collections.abc import Iterator
-from contextlib import contextmanager
 
-from freehold import paths
 from tests import ROOT
-from tests.support.commands import freehold, line
+from tests.support.commands import line
 from tests.support.site import Site, load
-from tests.system.applications.projects import DEPLOY_SECONDS, Project, removed_afterwards
+from tests.system.applications.projects import Project, removed_afterwards
 
 RUNS = "the hosts run it"
 
@@ -32,22 +29,10 @@ def seconds_until(text: str, *words: str) -> float:
     return round(found or time.monotonic() - began, 1)
 
 
-@contextmanager
-def as_after_init(site: Site) -> Iterator[None]:
-    """Give the lab a line that `freehold init` writes. Without it, the first database restarts PostgreSQL."""
-    file = paths.inventory(site.inventory) / "group_vars/all/bench-deploys.yml"
-    file.write_text("topology_has_trusted_database: true\n", "utf-8")
-    try:
-        freehold("converge", seconds=DEPLOY_SECONDS)
-        yield
-    finally:
-        file.unlink()
-
-
 def measure(site: Site) -> dict[str, float]:
     """Return the seconds of each row of the table."""
     project = Project(site, "timed")
-    with removed_afterwards(site, project.name), as_after_init(site):
+    with removed_afterwards(site, project.name):
         deploys = {
             "first deploy, with a database": (uuid.uuid4().hex, RUNS),
             "one changed line": (uuid.uuid4().hex, RUNS),

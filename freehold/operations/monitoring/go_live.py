@@ -25,11 +25,8 @@ TESTED_HOURS = 48
 # When the host started, and when Freehold was installed there.
 BOOTED = "systemctl show --property=UserspaceTimestamp --value --timestamp=unix; stat --format=%W /etc/freehold/pki"
 SNAPSHOTS = "SFTP cannot show this. Check that its server makes snapshots that the user of the backups cannot delete"
-QUOTAS = ("patroni_default_quota_mb", "swift_default_quota_mb", "rabbitmq_queue_quota_mb")
 VARIABLES = (
-    *("fleet_provider", "topology_tier_networks", "topology_application", "base_automatic_updates"),
-    *("haproxy_ban_after", "keycloak_sign_up", "keycloak_operators_second_factor", "keycloak_own_audiences"),
-    *QUOTAS,
+    *("fleet_provider", "topology_tier_networks", "topology_application"),
     *("zone", "group_names", "alertmanager_receivers", status.SWITCH),
 )
 
@@ -82,41 +79,16 @@ def show(inventory: str, *, as_json: bool) -> int:
 def of_inventory(hosts: Hosts) -> list[Check]:
     """Return the checks that need only the `VARIABLES` of the hosts. One that the inventory does not set is empty."""
     first = next(iter(hosts.values()))
-
-    def of(group: str) -> Mapping[str, Any]:
-        return next((one for one in hosts.values() if group in one["group_names"]), first)
-
-    def turned_on(group: str, name: str) -> str:
-        return "" if _is_true(of(group)[name]) else f"set {name}: true"
-
-    alerting, logins, has_shop = of("alertmanager"), of("identity"), bool(first["topology_application"])
+    alerting = next((one for one in hosts.values() if "alertmanager" in one["group_names"]), first)
     is_heard = any("critical" in one["severities"] for one in alerting["alertmanager_receivers"] or [])
-    # Without the variable anybody can sign up. With the shop, `init` has written true without asking.
-    is_chosen = logins["keycloak_sign_up"] != "" and not (has_shop and _is_true(logins["keycloak_sign_up"]))
-    unlimited = [name for name in QUOTAS if not _is_positive(of("postgres")[name])]
-    manual = [name for name, one in hosts.items() if one["base_automatic_updates"] != "daily"]
     problems = {
         "zones": _zones(hosts),
         "alert receivers": "" if is_heard else "add one for critical alerts to alertmanager_receivers",
         "dead man's switch": "" if alerting["alertmanager_dead_mans_switch_url"] else status.NO_SWITCH,
-        "bans": "" if _is_positive(of("edge")["haproxy_ban_after"]) else "set haproxy_ban_after, for example to 200",
-        "sample shop": "set sample_shop_enabled: false" if has_shop else "",
-        "sign-up": "" if is_chosen else "anybody can create an account. Set keycloak_sign_up: false",
-        "second factor": turned_on("identity", "keycloak_operators_second_factor"),
-        "audiences": turned_on("identity", "keycloak_own_audiences"),
+        "sample shop": "set sample_shop_enabled: false" if first["topology_application"] else "",
         "internal ports": _networks(first),
-        "quotas": f"one service can fill the disks. Set {', '.join(unlimited)}" if unlimited else "",
-        "automatic updates": f"set base_automatic_updates: daily for {', '.join(manual)}" if manual else "",
     }
     return [Check(name, problem) for name, problem in problems.items()]
-
-
-def _is_true(value: object) -> bool:
-    return str(value).strip().lower() in ("true", "yes", "on", "1")
-
-
-def _is_positive(value: object) -> bool:
-    return str(value).strip().isdecimal() and int(str(value)) > 0
 
 
 def _zones(hosts: Hosts) -> str:
@@ -132,8 +104,7 @@ def _networks(variables: Mapping[str, Any]) -> str:
         return ""
     listed = {str(one) for networks in variables["topology_tier_networks"].values() for one in networks}
     if wide := sorted(one for one in listed if ip_network(one, strict=False).num_addresses > 1):
-        advice = 'Set topology_tier_networks: "{{ topology_own_addresses }}"'
-        return f"every machine in {', '.join(wide)} reaches them. {advice}"
+        return f"every machine in {', '.join(wide)} reaches them. Remove topology_tier_networks"
     return ""
 
 

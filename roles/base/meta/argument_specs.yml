@@ -37,11 +37,10 @@ argument_specs:
       base_automatic_updates:
         description: >-
           With C(daily), each host installs Debian's updates with unattended-upgrades, at a time of its own. The
-          platform's packages wait for C(freehold update). C(never) turns unattended-upgrades off, and C(unmanaged)
-          leaves it as the host has it. C(freehold init) writes C(daily).
+          platform's packages wait for C(freehold update). C(never) turns unattended-upgrades off.
         type: str
-        choices: [daily, never, unmanaged]
-        default: unmanaged
+        choices: [daily, never]
+        default: daily
       base_journal_max_mb:
         description: Maximum disk space for the journal of a host, in MiB. The oldest entries are deleted first.
         type: int

@@ -14,4 +14,4 @@ argument_specs:
           Maximum number of new connections a second from one user's address to an edge host, after a burst of five
           times as many. 0 for no limit. Hosts, controllers and trusted proxies have none.
         type: int
-        default: 0
+        default: 200

@@ -18,9 +18,10 @@ argument_specs:
       haproxy_acme_routes:
         description: >-
           The C(host) of each route gets a public certificate, also without C(haproxy_acme). A name that does not lead
-          to the edge yet does not hold up the others. It has no effect with C(haproxy_certificate).
+          to the edge yet does not hold up the others. It has no effect with C(haproxy_certificate). It is on by
+          default, unless the site has a private address.
         type: bool
-        default: false
+        default: "{{ topology_is_public }}"
       haproxy_acme_directory:
         description: Address of the authority's ACME directory. The default is that of Let's Encrypt.
         type: str
@@ -120,13 +121,13 @@ argument_specs:
       haproxy_failed_logins_per_source:
         description: Maximum number of failed logins at Keycloak from one address in a minute. 0 for no limit.
         type: int
-        default: 0
+        default: 60
       haproxy_ban_after:
         description: >-
           Number of requests in a minute that a limit or the WAF refuses, after which their address is banned on all
           edge hosts. 0 for no bans.
         type: int
-        default: 0
+        default: 200
       haproxy_ban_seconds:
         description: Length of the first ban of an address, of the second, and so on. The last one repeats.
         type: list
@@ -166,22 +167,22 @@ argument_specs:
       haproxy_max_wait_ms:
         description: >-
           While requests wait this many milliseconds in the replicas of a service on most hosts, the edge refuses the
-          surplus with 503, reads first. With 0, only `haproxy_requests_per_host` applies. New inventories have 150.
+          surplus with 503, reads first. With 0, only `haproxy_requests_per_host` applies.
         type: int
-        default: 0
+        default: 150
       haproxy_prefer_local:
         description: >-
           An edge host that runs a service sends requests to its own replicas, without TLS, unless they would wait
-          there. New inventories have true.
+          there.
         type: bool
-        default: false
+        default: true
       haproxy_logged_per_second:
         description: >-
           Above this many requests a second, the edge logs only about this many fast successes, chosen at random. It
           always logs retries, requests of 100 ms or more, those with a sampled trace, and errors other than refusals in
-          an overload. 0 logs all requests. New inventories have 20.
+          an overload. 0 logs all requests.
         type: int
-        default: 0
+        default: 20
       haproxy_silence_ms:
         description: >-
           HAProxy closes a connection to an app host that acknowledges no data for this many milliseconds. Requests on

@@ -270,6 +270,16 @@ __haproxy_rules:
     msg: "Published ports: choose another port than {{ __haproxy_used_ports | join(', ') }}, which is in use."
   - that: __haproxy_redirects.problems | length == 0
     msg: "haproxy_redirects: {{ __haproxy_redirects.problems | join('. ') }}."
+  # With haproxy_acme_routes, a name such as app.internal is not ordered. Your own authority may have certified it.
+  - that: >-
+      'haproxy_acme_routes' in hostvars[inventory_hostname] or 'letsencrypt.org' in haproxy_acme_directory
+      or not (haproxy_acme | bool and haproxy_acme_routes | bool)
+      or topology_services | map(attribute='routes') | flatten | map(attribute='host', default='') | select
+         | freehold.platform.acme_names([], acme=false, routes=false, dns='')
+         | reject('in', haproxy_acme_names) | select('search', '[.](arpa|internal|local|localhost|test)$') | length == 0
+    msg: >-
+      By default, the edge orders certificates only for names of the public DNS, and a route has a private name. Add
+      `haproxy_acme_routes: false` to get its certificate from {{ haproxy_acme_directory }}, or set it to true.
   - that: >-
       __haproxy_dns_provider is match('[a-z0-9_]*$')
       and (__haproxy_acme or haproxy_acme_routes | bool or not haproxy_acme_dns)

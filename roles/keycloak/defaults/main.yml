@@ -4,8 +4,8 @@ keycloak_heap_mb: 256
 keycloak_start_seconds: 300
 
 # Rules for users.
-keycloak_sign_up: true
-keycloak_operators_second_factor: false
+keycloak_sign_up: "{{ topology_application.keycloak_sign_up | default(false) }}"
+keycloak_operators_second_factor: true
 keycloak_password_policy: length(12) and maxLength(128) and notUsername and notEmail and passwordHistory(3)
 keycloak_failed_logins: 10
 keycloak_access_token_seconds: 300
@@ -29,7 +29,7 @@ keycloak_machines: "{{ topology_application.keycloak_machines | default([]) }}"
 keycloak_browsers: "{{ topology_application.keycloak_browsers | default([]) }}"
 
 # Whether access tokens of a client of `needs.login` name that client as an audience.
-keycloak_own_audiences: false
+keycloak_own_audiences: true
 
 keycloak_realm_settings: {}
 

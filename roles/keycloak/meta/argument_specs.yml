@@ -21,15 +21,15 @@ argument_specs:
         type: int
         default: 300
       keycloak_sign_up:
-        description: Whether users can create their own accounts.
+        description: Whether anybody can create an account. By default, only if C(topology_application) asks for it.
         type: bool
-        default: true
+        default: "{{ topology_application.keycloak_sign_up | default(false) }}"
       keycloak_operators_second_factor:
         description: >-
           Whether everybody with a role C(freehold-*) needs a one-time password (TOTP) to log in. They set it up at
-          their next login. C(freehold init) turns this on.
+          their next login.
         type: bool
-        default: false
+        default: true
       keycloak_password_policy:
         description: Rules for passwords, in Keycloak's syntax.
         type: str
@@ -155,9 +155,9 @@ argument_specs:
       keycloak_own_audiences:
         description: >-
           Whether the access tokens of a client of C(needs.login) have its name in C(aud), so that its service can
-          refuse the tokens of other services. C(freehold init) turns this on.
+          refuse the tokens of other services.
         type: bool
-        default: false
+        default: true
       keycloak_realm_settings:
         description: >-
           Further settings of the realm, with the names of Keycloak's RealmRepresentation. They take precedence over

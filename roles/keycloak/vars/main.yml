@@ -152,7 +152,7 @@ __keycloak_taken:
                  victorialogs]
 # With such a name as its audience, a need's tokens would pass at another service.
 __keycloak_taken_audiences:
-  an audience of keycloak_client_scopes: >-
+  "an audience of keycloak_client_scopes (`keycloak_own_audiences: false` allows that)": >-
     {{ keycloak_client_scopes | map(attribute='audience') if keycloak_own_audiences | bool else [] }}
 __keycloak_clashes: >-
   {{ topology_needs

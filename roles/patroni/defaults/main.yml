@@ -9,13 +9,13 @@ patroni_maximum_lag: 268435456
 patroni_synchronous_strict: >-
   {{ groups['postgres'] | default([]) | difference(groups['replica'] | default([])) | length >= 3 }}
 patroni_memory_percent: 25
-patroni_max_connections: "{{ 500 if topology_has_trusted_database | bool else 100 }}"
+patroni_max_connections: 500
 patroni_wal_mb: 512
 patroni_client_networks: "{{ topology_tier_networks.data }}"
 patroni_join_seconds: 300
 patroni_ballast_mb: 1024
 patroni_reserved_mb: 2048
-patroni_default_quota_mb: 0
+patroni_default_quota_mb: "{{ topology_default_quotas.patroni_default_quota_mb }}"
 patroni_quotas_mb: {}
 
 patroni_parameters: {}

@@ -45,11 +45,10 @@ argument_specs:
         default: 25
       patroni_max_connections:
         description: >-
-          Maximum number of connections to PostgreSQL: 100, or 500 with C(topology_has_trusted_database). The
-          poolers in front of it accept many more. A higher value restarts PostgreSQL, one host at a time. A running
-          cluster does not take a lower one.
+          Maximum number of connections to PostgreSQL. The poolers in front of it accept many more. A higher value
+          restarts PostgreSQL, one host at a time. A running cluster does not take a lower one.
         type: int
-        default: "{{ 500 if topology_has_trusted_database | bool else 100 }}"
+        default: 500
       patroni_wal_mb:
         description: Size of the write-ahead log between two checkpoints, in MiB.
         type: int
@@ -77,9 +76,11 @@ argument_specs:
         type: int
         default: 2048
       patroni_default_quota_mb:
-        description: Size in MiB above which a database is stopped, except Keycloak's. With 0, there is no such limit.
+        description: >-
+          Size in MiB above which a database is stopped, except Keycloak's. By default a quarter of the disk. With 0,
+          there is no such limit.
         type: int
-        default: 0
+        default: "{{ topology_default_quotas.patroni_default_quota_mb }}"
       patroni_quotas_mb:
         description: Quotas in MiB that replace C(patroni_default_quota_mb), by the name of the database.
         type: dict

@@ -232,8 +232,6 @@ __patroni_rules:
     msg: >-
       patroni_max_connections must be at least {{ __patroni_connections }} for the databases of all services (it is
       {{ patroni_max_connections }}). Raise it, or lower `needs.postgres.connections` of a service.
-  - that: topology_has_trusted_database | bool or not topology_needs.databases | selectattr('trusted', 'defined')
-    msg: topology_has_trusted_database is false, but a service has `needs.postgres.trusted`. Remove the variable.
   - that: __patroni_version | int >= 17
     msg: "topology_postgres_version must be at least 17 (it is {{ topology_postgres_version }})."
   - that: __patroni_hosts | length > 0

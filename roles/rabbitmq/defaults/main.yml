@@ -2,7 +2,7 @@
 # Every variable here is public, documented and typed in meta/argument_specs.yml.
 rabbitmq_memory_mb: "{{ [__rabbitmq_host_memory_mb | int * 25 // 100 // topology_memory_parts | int, 192] | max }}"
 rabbitmq_disk_free_limit_mb: 512
-rabbitmq_queue_quota_mb: 0
+rabbitmq_queue_quota_mb: "{{ topology_default_quotas.rabbitmq_queue_quota_mb }}"
 rabbitmq_max_queues: 100
 rabbitmq_net_tick_seconds: 10
 rabbitmq_heartbeat_seconds: 10

@@ -15,10 +15,10 @@ argument_specs:
         default: 512
       rabbitmq_queue_quota_mb:
         description: >-
-          Maximum size in MiB of each queue in the virtual hosts of C(needs). With 0, only the disk limits it
-          (docs/how-to/quotas.md).
+          Maximum size in MiB of each queue in the virtual hosts of C(needs), by default 128. With 0, only the disk
+          limits it (docs/how-to/quotas.md).
         type: int
-        default: 0
+        default: "{{ topology_default_quotas.rabbitmq_queue_quota_mb }}"
       rabbitmq_max_queues:
         description: Number of queues that a service can declare itself, if C(rabbitmq_queue_quota_mb) is set.
         type: int

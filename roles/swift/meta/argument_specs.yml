@@ -16,17 +16,19 @@ argument_specs:
         type: int
         default: 14
       swift_default_quota_mb:
-        description: Quota in MiB of each bucket that has no C(quota_mb). With 0, it has none (docs/how-to/quotas.md).
+        description: >-
+          Quota in MiB of each bucket that has no C(quota_mb), by default an eighth of the disk. With 0, it has none
+          (docs/how-to/quotas.md).
         type: int
-        default: 0
+        default: "{{ topology_default_quotas.swift_default_quota_mb }}"
       swift_volume_quota_mb:
-        description: Quota in MiB for the backups of each volume. With 0, they have none.
+        description: Quota in MiB for the backups of each volume, by default a quarter of the disk. 0 for none.
         type: int
-        default: 0
+        default: "{{ topology_default_quotas.swift_volume_quota_mb }}"
       swift_objects_per_mb:
-        description: Number of objects that a bucket can have for each MiB of its quota. With 0, it has no such limit.
+        description: Number of objects that a bucket can have for each MiB of its quota, by default 64. 0 for no limit.
         type: int
-        default: 0
+        default: "{{ topology_default_quotas.swift_objects_per_mb }}"
       swift_secret:
         description: Secret from which the key of each bucket is derived.
         type: str

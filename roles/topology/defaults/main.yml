@@ -39,9 +39,7 @@ topology_certificate_ahead_days: 3650
 # - `shard`: hosts with a part of Valkey's keys
 # - `broker`: RabbitMQ brokers
 topology_tiers: [edge, app, data, ops, replica, shard, broker]
-topology_tier_networks: >-
-  {{ topology_own_addresses
-     | combine({'edge': topology_own_addresses.edge | reject('eq', topology_vip ~ '/32')}) }}
+topology_tier_networks: "{{ topology_own_addresses }}"
 topology_own_addresses: >-
   {{ dict(topology_tiers
      | zip(topology_tiers | map('extract', {'replica': [], 'shard': [], 'broker': []}
@@ -50,8 +48,12 @@ topology_own_addresses: >-
      | combine({'edge': [topology_vip ~ '/32'] if topology_vip else []}, list_merge='append') }}
 topology_architecture: x86_64
 topology_download_architecture: "{{ 'arm64' if topology_architecture == 'aarch64' else 'amd64' }}"
-topology_ipv6: false
-topology_ssh_from_anywhere: false
+# On AWS, the virtual IP only marks the host that has the Elastic IP.
+topology_is_public: >-
+  {{ {'aws': true, 'lab': false}.get(fleet_provider | default(''), topology_vip is not
+     freehold.platform.in_any_network(['10.0.0.0/8', '100.64.0.0/10', '172.16.0.0/12', '192.168.0.0/16'])) }}
+topology_ipv6: "{{ topology_is_public }}"
+topology_ssh_from_anywhere: "{{ topology_controller_networks | length == 0 }}"
 topology_controller_networks: []
 topology_trusted_proxies: []
 topology_operators: []
@@ -92,9 +94,6 @@ topology_optional_access: "{{ topology_components.optional_access }}"
 topology_calls: >-
   {{ services | freehold.platform.with_compose(topology_compose_services, topology_application)
      | select('mapping') | map(attribute='calls', default='') | select | length > 0 }}
-topology_has_trusted_database: >-
-  {{ services | freehold.platform.with_compose(topology_compose_services, topology_application)
-     | select('mapping') | freehold.platform.has_trusted_database }}
 topology_published: {}
 topology_tcp: >-
   {{ services | freehold.platform.with_compose(topology_compose_services, topology_application)
@@ -102,8 +101,9 @@ topology_tcp: >-
 topology_all_access: >-
   {%- set rows = topology_access + topology_tcp.access -%}
   {%- for row in topology_optional_access
-        if query('ansible.builtin.vars', *row.with.split(' or '), default='') | map('string') | map('lower')
-        | reject('in', ['', '0', 'false', 'no', 'off', 'none', '[]', '{}']) | list -%}
+        if 'with' not in row
+        or lookup('ansible.builtin.vars', row.with, default='') | string | lower
+           not in ['', '0', 'false', 'no', 'off', 'none', '[]', '{}'] -%}
   {%- set _ = rows.append(row) -%}
   {%- endfor -%}
   {{ rows }}
@@ -164,9 +164,13 @@ topology_storage_hosts: >-
   {{ groups['postgres'] | default([]) | difference(groups['replica'] | default([])) | sort
      if swift_secret | default('') and 'storage' in topology_ports else [] }}
 
+topology_default_quotas: "{{ groups | freehold.platform.default_quotas(hostvars) }}"
+
 topology_postgres_version: 17
 
 topology_backup_hosts: "{{ topology_storage_hosts if backup_passphrase | default('') else [] }}"
+
+topology_runs_without: []
 
 topology_traces_ratio: 0.01
 

@@ -95,26 +95,26 @@ argument_specs:
         elements: str
       topology_tier_networks:
         description: >-
-          Networks of each tier. The firewalls allow these, so that a new host inside them needs no change on the
-          others.
+          Networks of each tier, by default only the addresses of its hosts. The firewalls allow these, so that a new
+          host inside them needs no change on the others.
         type: dict
       topology_own_addresses:
-        description: >-
-          The addresses of each tier's hosts, and the virtual IP for the edge. C(freehold init) makes this the value of
-          C(topology_tier_networks), so that no other machine reaches internal ports. Do not set it yourself.
+        description: The addresses of each tier's hosts, and the virtual IP for the edge. Do not set it yourself.
         type: dict
+      topology_is_public:
+        description: Whether the internet reaches the site. By default it does, unless the virtual IP is private.
+        type: bool
       topology_ipv6:
-        description: >-
-          Whether the edge also serves users at the IPv6 addresses of its hosts. C(freehold init) turns this on if all
-          servers have one.
+        description: Whether the edge also serves users at the IPv6 addresses of its hosts. A public site does.
         type: bool
       topology_ssh_from_anywhere:
         description: >-
-          Whether SSH keys can log in from every address, with a limit on new connections. Otherwise only
-          C(topology_controller_networks) reaches SSH. C(freehold init) turns this on.
+          Whether SSH keys can log in from every address, with a limit on new connections. By default they can, unless
+          the inventory has C(topology_controller_networks).
         type: bool
       topology_controller_networks:
-        description: Fixed networks from which Ansible connects. They reach SSH, and are never banned.
+        description: >-
+          Fixed networks from which Ansible connects. They are never banned, and by default no others reach SSH.
         type: list
         elements: str
       topology_trusted_proxies:
@@ -215,7 +215,7 @@ argument_specs:
         type: list
         elements: dict
       topology_optional_access:
-        description: More rows for C(topology_access). Each applies only if the variable in its C(with) is set.
+        description: More rows for C(topology_access). One with C(with) applies only if that variable is set.
         type: list
         elements: dict
       topology_published:
@@ -440,11 +440,15 @@ argument_specs:
       topology_needs:
         description: The databases, queues, buckets and clients that services need, for roles to read.
         type: dict
-      topology_has_trusted_database:
+      topology_runs_without:
         description: >-
-          Whether app hosts reach the port of PostgreSQL, and it allows 500 connections. By default, this is so while a
-          service has C(needs.postgres.trusted). With C(true), the first such service restarts nothing.
-        type: bool
+          What you knowingly go without on real servers: C(offsite) storage for backups, and C(alerts) that reach
+          somebody. C(freehold up) demands each one that is not listed.
+        type: list
+        elements: str
+      topology_default_quotas:
+        description: The defaults of the quotas, by their variable. They follow the smallest disk of the data hosts.
+        type: dict
       topology_own_valkeys:
         description: The Valkeys that services have for themselves, with their ports, for roles to read.
         type: list

@@ -87,7 +87,7 @@ firewall:
     says: [topology_tier_networks must have a list, (it has 192.0.2.16/28)]
   - vars: {topology_tier_networks: {edge: [192.0.2.16/28, office]}}
     says: [topology_tier_networks must have a list, (it has office)]
-  - vars: {topology_controller_networks: []}
+  - vars: {topology_controller_networks: [], topology_ssh_from_anywhere: false}
     says: [topology_controller_networks is empty]
   - vars: {topology_controller_networks: [10.89.10.0/24, 10.89.2.7/32]}
     says: ["10.89.2.7/32 is in a network of a service", topology_service_network_prefix]
@@ -139,11 +139,9 @@ patroni:
   - vars: {patroni_quotas_mb: {orders: 10GB}, patroni_default_quota_mb: -1}
     says: ["must have numbers, 0 or more (they have 10GB, -1)"]
   - change: {needs: {postgres: {name: keycloak, connections: 50}}}
+    vars: {patroni_max_connections: 100}
     says: ["`needs.postgres` of orders-api uses the name keycloak, and so does patroni_databases",
            patroni_max_connections must be at least 113 for the databases of all services (it is 100)]
-  - change: {needs: {postgres: {name: app, trusted: true}}}
-    vars: {topology_has_trusted_database: false}
-    says: [topology_has_trusted_database is false]
   - vars: {patroni_rewind_password: pa$$word}
     says: [patroni_rewind_password must not contain $$]
   - vars: {patroni_replication_password: ""}
@@ -197,7 +195,6 @@ keycloak:
   - change: {needs: {login: {name: smoke}}}
     says: ["`needs.login` of orders-api uses the name smoke, and so does keycloak_machines"]
   - change: {needs: {login: {name: orders}}}
-    vars: {keycloak_own_audiences: true}
     says: ["`needs.login` of orders-api uses the name orders, and so does an audience of keycloak_client_scopes"]
   - vars: {keycloak_admin_secret: ""}
     says: [keycloak_admin_secret is empty, freehold up, vault.yml]
@@ -488,7 +485,7 @@ syslog_ng:
     says: [syslog_ng_buffer_mb must be at least 16 (it is 8)]
 swift:
   - vars: {swift_volume_quota_mb: -1}
-    says: ["swift_objects_per_mb must be 0 or more (they are 0, -1, 0)"]
+    says: ["swift_objects_per_mb must be 0 or more (they are 1024, -1, 64)"]
   - change: {needs: {bucket: {name: pictures}}}
     says: ["`needs.bucket` of orders-api uses the name pictures, and so does topology_buckets"]
   - change: {needs: {bucket: {name: ab}}}

@@ -1,4 +1,4 @@
-"""The hosts that store logs are in the group `loki`. New inventories also call it `logs`."""
+"""The hosts that store logs are in the group `loki`. The templates also call it `logs`."""
 
 import re
 import subprocess

@@ -5,6 +5,7 @@ import json
 import re
 import subprocess
 import uuid
+from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import closing
 from dataclasses import dataclass
@@ -19,6 +20,7 @@ from tests import ROOT
 from tests.support import buckets, deploys, people
 from tests.support.commands import freehold
 from tests.support.needs import converge, variables_file
+from tests.support.second_factor import Authenticator
 from tests.support.site import PATIENCE_SECONDS, Site
 
 pytestmark = pytest.mark.slow("twelve minutes", "access")
@@ -33,6 +35,7 @@ SERVICES: dict[str, dict[str, object]] = {
 ROLES = {"ada": "administer", "otto": "operate", "rea": "read"}
 DOMAIN = f"{uuid.uuid4().hex}.example.org"
 PAGE, SEARCH, REFUSED = "/select/vmui/", "/select/logsql/query?query=*&limit=1", 255
+PHONES: defaultdict[str, Authenticator] = defaultdict(Authenticator)
 
 
 @dataclass(frozen=True)
@@ -157,9 +160,10 @@ def searches(client: httpx.Client, name: str, password: str) -> bool:
     fields = {"username": f"{name}@{DOMAIN}", "email": f"{name}@{DOMAIN}", "firstName": "A", "lastName": "B"}
     fields |= {"password": password, "password-new": people.PASSWORD, "password-confirm": people.PASSWORD}
     page, sent = client.get(PAGE, follow_redirects=True), set()
-    while (form := re.search(r'<form id="([^"]+)"[^>]* action="([^"]+)"', page.text)) and form[1] not in sent:
+    while (form := re.search(r'<form(?=[^>]* id="([^"]+)")[^>]* action="([^"]+)"', page.text)) and form[1] not in sent:
         sent.add(form[1])
         data = {key: value for key, value in fields.items() if f'name="{key}"' in page.text}
+        data |= PHONES[name].fields(page.text)
         page = client.post(html.unescape(form[2]), data=data, follow_redirects=True)
     return client.get(SEARCH).is_success
 

@@ -25,6 +25,8 @@ def test_an_order_has_only_names_that_can_be_proved(acme: object, routes: object
     ("host", "variables", "says"),
     [
         ("App.example.org", {"haproxy_acme_routes": True}, ""),
+        ("app.example.org", {"topology_is_public": True, "haproxy_acme_routes": ""}, ""),
+        ("app.example.org", {"topology_is_public": True, "haproxy_acme_routes": False}, "haproxy_acme_routes: true"),
         ("app.example.org", {"haproxy_acme": "true"}, ""),
         ("app.example.org", {"haproxy_acme": "false"}, "add `haproxy_acme_routes: true`"),
         ("shop.example.com", {"haproxy_acme_routes": True}, "add `haproxy_acme: true`"),

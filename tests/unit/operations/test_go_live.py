@@ -25,12 +25,6 @@ READY = dict.fromkeys(go_live.VARIABLES, "") | {
     "topology_tier_networks": {"data": ["10.0.0.2/32"], "edge": ["10.0.0.2", "10.0.0.30/32"], "shard": []},
     "alertmanager_receivers": [{"name": "night", "severities": ["critical"]}],
     "alertmanager_dead_mans_switch_url": "https://watch.example.com/ping",
-    "haproxy_ban_after": 200,
-    "base_automatic_updates": "daily",
-    "keycloak_sign_up": False,
-    "keycloak_operators_second_factor": True,
-    "keycloak_own_audiences": "yes",
-    **dict.fromkeys(go_live.QUOTAS, "128"),
 }
 SHOP: dict[str, object] = {"topology_application": {"services": []}}
 
@@ -43,17 +37,9 @@ SHOP: dict[str, object] = {"topology_application": {"services": []}}
         ({"alertmanager_receivers": [{"name": "day", "severities": ["warning"]}]}, ["alert receivers"]),
         ({"alertmanager_receivers": ""}, ["alert receivers"]),
         ({"alertmanager_dead_mans_switch_url": ""}, ["dead man's switch"]),
-        ({"haproxy_ban_after": 0}, ["bans"]),
         (SHOP, ["sample shop"]),
-        ({**SHOP, "keycloak_sign_up": True}, ["sample shop", "sign-up"]),
-        ({"keycloak_sign_up": ""}, ["sign-up"]),
-        ({"keycloak_sign_up": True}, []),
-        ({"keycloak_operators_second_factor": "false"}, ["second factor"]),
-        ({"keycloak_own_audiences": ""}, ["audiences"]),
         ({"topology_tier_networks": {"app": ["10.0.0.0/24"]}}, ["internal ports"]),
         ({"topology_tier_networks": {"app": ["10.0.0.0/24"]}, "fleet_provider": "aws"}, []),
-        ({"swift_default_quota_mb": 0}, ["quotas"]),
-        ({"base_automatic_updates": "never"}, ["automatic updates"]),
     ],
 )
 def test_a_setting_fails_its_own_check(changes: dict[str, object], failed: list[str]) -> None:

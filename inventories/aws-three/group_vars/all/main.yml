@@ -41,8 +41,6 @@ topology_controller_networks: [10.40.112.10/32]
 topology_vip: 10.40.12.30
 # The security groups allow calls between services from the start, so that a deploy needs no run of aws.yml.
 topology_calls: true
-# The same for the databases of applications from Compose files. The first one then does not restart PostgreSQL either.
-topology_has_trusted_database: true
 # The name server of the VPC.
 topology_resolvers: [169.254.169.253]
 # Every host has a public address instead, behind its security groups.
@@ -60,19 +58,3 @@ topology_service_images: >-
 # An S3 bucket for backups that keeps deleted files for this many days, and the number of daily snapshots of volumes.
 fleet_aws_backup_days: 30
 fleet_aws_snapshot_days: 7
-
-# Hosts install Debian's updates by themselves, one after the other (docs/how-to/updates.md).
-base_automatic_updates: daily
-
-# Operators need a one-time password, and tokens name the service that they are for (docs/how-to/users-and-login.md).
-keycloak_operators_second_factor: true
-keycloak_own_audiences: true
-
-# The edge keeps requests on its own host, refuses what would only wait, and samples its log under load
-# (docs/reference/edge.md).
-haproxy_prefer_local: true
-haproxy_max_wait_ms: 150
-haproxy_logged_per_second: 20
-
-# The `host` of each route gets a certificate from Let's Encrypt (docs/how-to/certificates-and-secrets.md).
-haproxy_acme_routes: true

@@ -25,17 +25,6 @@ topology_controller_networks: ["{{ lab_prefix }}.1/32"]
 fleet_builders:
   app: {address: "{{ lab_prefix }}.242"}
 
-# Against abuse from one address, as `freehold init` sets them (docs/how-to/limits.md).
-haproxy_failed_logins_per_source: 60
-haproxy_ban_after: 200
-firewall_new_connections_per_source: 200
-
-# The edge keeps requests on its own host, refuses what would only wait, and samples its log under load
-# (docs/reference/edge.md).
-haproxy_prefer_local: true
-haproxy_max_wait_ms: 150
-haproxy_logged_per_second: 20
-
 # The disks of the lab are small.
 patroni_ballast_mb: 64
 

@@ -188,7 +188,7 @@
 
     - name: Remove the packages
       ansible.builtin.apt:
-        name: [verify-part, verify-library, unattended-upgrades, needrestart]
+        name: [verify-part, verify-library, needrestart]
         state: absent
         purge: true
 
