@@ -2,6 +2,7 @@
 
 import os
 import shlex
+from contextlib import ExitStack, chdir
 from pathlib import Path
 
 import rich_click as click
@@ -53,10 +54,17 @@ COMMANDS = Panel(START)
         ),
         Option(["--mail-server"], example="mail.example.com:587", help="Mail server for alerts."),
         Option(["--mail-user"], example="freehold", help="User of the mail server."),
-        Option(["--empty"], is_flag=True, help="Leave out the sample shop, Valkey and RabbitMQ."),
+        Option(
+            ["--offsite"],
+            default=None,
+            example="https://s3.example.com/backups/shop",
+            help="Off-site storage for backups: an S3 address, a YAML file with backup_offsite, or none.",
+        ),
+        Option(["--offsite-region"], example="eu-central-1", help="Region of this S3 storage."),
+        Option(["--sample-shop"], is_flag=True, help="Also install the sample shop, for which anybody can sign up."),
     ],
 )
-def _init(name: Path | None, *, empty: bool, **given: str | None) -> None:
+def _init(name: Path | None, *, sample_shop: bool, **given: str | None) -> None:
     """Create a project: a folder with inventories and settings, in which all other commands work.
 
     With `--hosts`, also write an inventory for your servers, in the new project or in that of the current folder. With
@@ -64,18 +72,22 @@ def _init(name: Path | None, *, empty: bool, **given: str | None) -> None:
     """
     if name is None and not given["hosts"]:
         raise click.UsageError("Give the name of a new folder, or --hosts.")
-    if empty and not given["hosts"]:
-        raise click.UsageError("--empty needs --hosts. For a lab, set `sample_shop_enabled: false` in its inventory.")
+    if sample_shop and not given["hosts"]:
+        raise click.UsageError("--sample-shop needs --hosts. A lab always starts with the shop.")
     is_here = name is None and project.is_wanted_here()
-    wishes = questions.ask(given, sample_shop=not empty) if given["hosts"] else None
-    if is_here:
-        project.create(Path.cwd(), str(given["inventory"]))
-    # After an error, the same command continues in the project that it created.
-    if name and not (wishes and paths.is_project(name)):
-        project.create(name)
+    wishes = questions.ask(given, sample_shop=sample_shop) if given["hosts"] else None
+    is_new = name is not None and not (wishes and paths.is_project(name))
+    with ExitStack() as stack:
+        # Other commands would take a project without its inventory for a finished one.
+        if is_here or is_new:
+            stack.enter_context(project.undone_on_error((name or Path()).resolve()))
+            project.create(name or Path.cwd(), str(given["inventory"]) if is_here else "")
+        if wishes:
+            if name:
+                os.environ[paths.VARIABLE] = str(name.resolve())
+                stack.enter_context(chdir(name))
+            new_inventory.create(wishes)
+    if is_new and wishes:
+        print(f"\nCreated {name}. Run these commands there: cd {shlex.quote(str(name))}")
+    elif is_new:
         print(f"Created {name}. To build a lab on this machine, run: cd {shlex.quote(str(name))} && {hint('up')}")
-    if wishes:
-        if name:
-            os.chdir(name)
-            os.environ[paths.VARIABLE] = str(Path.cwd())
-        new_inventory.create(wishes)

@@ -10,7 +10,6 @@ from typing import Any
 from rich.filesize import decimal
 from rich.table import Table
 
-from freehold import paths
 from freehold.controller import inventory_cache, playbooks, resolved, ssh
 from freehold.controller.hints import hint
 from freehold.controller.inventory_cache import Part, Variables
@@ -137,9 +136,7 @@ def write_sheet(backups: Backups) -> None:
     """Write the recovery sheet, and explain how to confirm it."""
     if not backups.has_offsite:
         raise UserError("There is no recovery sheet without off-site storage. See docs/how-to/backups.md.")
-    file = backups.sheet().write(backups.state)
-    print(f"Copy {paths.short(file)} to a safe place outside of this machine and the servers.")
-    print(f"Then run, with the code in its last line: {hint('backup', confirm='CODE', inventory=backups.inventory)}")
+    backups.sheet().hand_over(backups.state)
 
 
 def confirm(inventory: str, code: str) -> None:

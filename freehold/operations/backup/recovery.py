@@ -136,8 +136,8 @@ def _move(wishes: new_inventory.Wishes, reports: list[dict[str, Any]]) -> None:
         notes.print(f"{name} is now {reached}.")
     settings = new_inventory.variables(replace(wishes, vip=vip, claim=claim), addresses, reports, [])[0]
     resolvers = reports[0]["ansible_facts"]["ansible_dns"].get("nameservers", [])
-    settings = {"topology_resolvers": resolvers} | settings
-    del settings[ANYWHERE], settings["topology_ipv6"]
+    settings = {"topology_resolvers": resolvers, "topology_tier_networks": "{{ topology_own_addresses }}"} | settings
+    del settings["topology_runs_without"]
     if not first[ANYWHERE]:
         logins = [report["survey"]["login"] for report in reports]
         settings["topology_controller_networks"] = controller_networks(logins)

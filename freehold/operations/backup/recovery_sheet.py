@@ -9,7 +9,8 @@ from typing import Any, Self
 
 import yaml
 
-from freehold import files
+from freehold import files, paths
+from freehold.controller.hints import hint
 from freehold.errors import WrongValueError
 
 FILE, CONFIRMED = "recovery-sheet.yml", "recovery-sheet.confirmed"
@@ -70,6 +71,11 @@ class Sheet:
         """Write the sheet into a state folder, and return its file."""
         files.replace(state / FILE, f"{HEAD}{yaml.safe_dump(asdict(self))}code: {self.code}\n", files.PRIVATE)
         return state / FILE
+
+    def hand_over(self, state: Path) -> None:
+        """Write the sheet, and explain how to confirm it."""
+        print(f"Copy {paths.short(self.write(state))} to a safe place outside of this machine and the servers.")
+        print(f"Then run, with the code in its last line: {hint('backup', confirm='CODE', inventory=self.inventory)}")
 
     def check(self, code: str) -> None:
         """Raise WrongValueError unless a code is that of this sheet."""

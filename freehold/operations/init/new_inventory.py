@@ -19,6 +19,7 @@ from freehold.controller.server_network import check_free_address, is_private
 from freehold.controller.servers import network, survey
 from freehold.controller.vault import password_file
 from freehold.errors import UserError, WrongValueError
+from freehold.operations.init import project
 from freehold.operations.init.alert_test import Mail, receiver, send
 
 NUMBERS = "1 server to try it, or at least 3 to survive the loss of one"
@@ -52,8 +53,8 @@ class Wishes:
     claim: str
     alerts: str  # an email address, the address of a webhook, or `none`
     mail: Mail | None = None
-    secrets: dict[str, str] = field(default_factory=dict)
-    sample_shop: bool = True
+    secrets: dict[str, object] = field(default_factory=dict)
+    sample_shop: bool = False
 
 
 def create(wishes: Wishes) -> None:
@@ -76,10 +77,11 @@ def create(wishes: Wishes) -> None:
         send(receivers[0], wishes.mail, wishes.domain or wishes.inventory)
         notes.print(f"Sent a test alert to {wishes.alerts}.")
     texts = {"hosts.yml": hosts(wishes, addresses, reports), "group_vars/all/main.yml": _with_common(settings)}
-    password = _vault(folder, wishes.inventory, secrets.random_values(with_sample=wishes.sample_shop) | kept)
-    for name, text in texts.items():
-        (folder / name).write_text(text, encoding="utf-8")
-    ipv6 = [report["survey"]["ipv6"][0] for report in reports] if settings["topology_ipv6"] else []
+    with project.undone_on_error(folder):
+        password = _vault(folder, wishes.inventory, secrets.random_values(with_sample=wishes.sample_shop) | kept)
+        for name, text in texts.items():
+            (folder / name).write_text(text, encoding="utf-8")
+    ipv6 = [address for report in reports for address in report["survey"]["ipv6"][:1]]
     _tell(wishes, addresses, ipv6, password)
 
 
@@ -143,24 +145,20 @@ def variables(
         found["topology_application"] = "{{ sample_shop_if_enabled }}"
     else:
         found["sample_shop_enabled"] = False
-    found["keycloak_sign_up"] = wishes.sample_shop
     if wishes.claim:
         found["keepalived_claim"] = wishes.claim
-    # An authority cannot reach a private address.
-    is_public = not (has_vip and is_private(IPv4Network(wishes.vip)))
     if wishes.domain:
         found["topology_url"] = f"https://{wishes.domain}"
-        found["haproxy_acme"] = is_public
-    found["haproxy_acme_routes"] = is_public
-    found["topology_ipv6"] = is_public and all(report["survey"]["ipv6"] for report in reports)
-    found["topology_tier_networks"] = "{{ topology_own_addresses }}"
+        # An authority cannot reach a private address.
+        found["haproxy_acme"] = not (has_vip and is_private(IPv4Network(wishes.vip)))
     facts = [report["ansible_facts"]["ansible_dns"].get("nameservers", []) for report in reports]
     if any(server.startswith("127.") for its in facts for server in its):
         # Containers cannot reach these, only the servers behind them.
         found["topology_resolvers"] = list(
             dict.fromkeys(s for report in reports for s in report["survey"]["resolvers"])
         )
-    found["topology_ssh_from_anywhere"] = True
+    if refused := ["offsite"] * ("backup_offsite" not in wishes.secrets) + ["alerts"] * (not receivers):
+        found["topology_runs_without"] = refused
     kept: dict[str, Any] = dict(wishes.secrets)
     if wishes.mail:
         found["alertmanager_receivers"] = receivers
@@ -198,10 +196,10 @@ def _tell(wishes: Wishes, addresses: list[str], ipv6: list[str], password: Path)
         f"{password} has the password of {folder}/group_vars/all/vault.yml. Back up both files elsewhere.",
     ]
     if wishes.sample_shop:
-        lines.append("It has the sample shop, so anybody can sign up. For an inventory without it, add --empty.")
+        lines.append("It has the sample shop, so anybody can sign up.")
     if wishes.domain:
         lines.append(f"Point the DNS name {wishes.domain} to {goal}.")
-        if ipv6 and wishes.vip == DNS:
+        if len(ipv6) == len(addresses) and wishes.vip == DNS:
             lines.append(f"For IPv6, also point it to {', '.join(ipv6)}.")
     lines += ["Then install everything:", ""]
     if password != paths.vault_password(wishes.inventory):

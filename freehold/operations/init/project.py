@@ -2,6 +2,8 @@
 
 import re
 import shutil
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 from freehold import paths
@@ -34,6 +36,22 @@ def is_wanted_here() -> bool:
 
 def _content(folder: Path) -> list[str]:
     return sorted(path.name for path in folder.iterdir() if path.name not in NOT_CONTENT)
+
+
+@contextmanager
+def undone_on_error(folder: Path) -> Iterator[None]:
+    """Remove what a block has added to a folder if it fails, and the folder too if it is new."""
+    before = {*folder.iterdir()} if folder.is_dir() else None
+    try:
+        yield
+    except BaseException:
+        if folder.is_dir():
+            for path in [folder] if before is None else {*folder.iterdir()} - before:
+                if path.is_dir() and not path.is_symlink():
+                    shutil.rmtree(path)
+                else:
+                    path.unlink()
+        raise
 
 
 def create(folder: Path, only: str = "") -> None:

@@ -21,6 +21,7 @@ from freehold import __version__, paths
 from freehold.controller import specs
 from freehold.controller.playbooks import KNOWN_WARNING
 from freehold.dev.testing import tracked
+from freehold.operations.init.project import create
 from tests.integration.package.conftest import Installed
 
 RELEASED = paths.HOME / "tests/static/inventory/released/inventories/example"
@@ -200,10 +201,11 @@ def test_an_empty_folder_becomes_a_project_whose_commands_need_no_settings(
     """Nothing listens on port 1, so the test writes the inventory itself."""
     (folder := tmp_path / "platform").mkdir()
     env = {"HOME": str(tmp_path), "ANSIBLE_SSH_COMMON_ARGS": "-F none -o Port=1", "ANSIBLE_SSH_RETRIES": "0"}
-    answers = ("--hosts=::1", "--domain=example.com", "--vip=dns", "--alerts=none", "--empty")
+    answers = ("--hosts=::1", "--domain=example.com", "--vip=dns", "--alerts=none", "--offsite=none")
     assert "`ssh root@::1` must work" in installed.run("freehold", "init", *answers, cwd=folder, **env).stderr
-    assert list((folder / "inventories").iterdir()) == []
+    assert list(folder.iterdir()) == []
 
+    create(folder, "production")
     shutil.copytree(paths.HOME / "inventories/example", inventory := folder / "inventories/production")
     (password := tmp_path / ".freehold-production").write_text("made up", "utf-8")
     (vault := inventory / "group_vars/all/vault.yml").write_text("needs_secret: made-up\n", "utf-8")

@@ -18,6 +18,7 @@ PAGE = ROOT / "docs/how-to/existing-servers.md"
 INSTALL = ROOT / "docs/how-to/install.md"
 EXAMPLES = "203.0.113.17,203.0.113.18,203.0.113.19"
 MEMORY_MB = 4096
+ANSWERS = "--user admin --alerts none --offsite none"
 
 
 def commands(heading: str, page: Path = PAGE) -> list[str]:
@@ -64,7 +65,7 @@ class Controller:
         self.environment["ANSIBLE_INVENTORY"] = "inventories/production"
         for command in commands("1. Describe your servers"):
             if "init" in command:
-                self.run(f"{command.replace(EXAMPLES, ','.join(addresses))} --user admin --alerts none {answers}")
+                self.run(f"{command.replace(EXAMPLES, ','.join(addresses))} {ANSWERS} --sample-shop {answers}")
             elif not command.startswith("export"):
                 self.run(command)
         # The servers share the memory of this machine, and each sees all of it.

@@ -19,9 +19,8 @@ from tests.support import watch
 # How many servers the slow test has.
 MANY = int(os.environ.get("FREEHOLD_SERVERS", "3"))
 SETTLED = re.compile(r"changed=0 +unreachable=0 +failed=0")
-# The checks of `status --go-live` that a new inventory with the shop, without a domain and without alerts fails.
-LEFT_TO_DO = {"certificate", "backups", "protected backups", "alert receivers", "dead man's switch"}
-LEFT_TO_DO |= {"sample shop", "sign-up"}
+# The checks of `status --go-live` that an inventory with the shop, without a domain and without alerts fails.
+LEFT_TO_DO = {"certificate", "backups", "protected backups", "alert receivers", "dead man's switch", "sample shop"}
 
 
 def check_refusals(provider: Provider, run: Callable[[str], str]) -> None:

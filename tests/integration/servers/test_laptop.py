@@ -10,7 +10,7 @@ from freehold.lab.hosts import HostSpec
 from freehold.sample import image_bases
 from tests import ROOT
 from tests.integration.servers import laptop as laptops
-from tests.integration.servers.controller import EXAMPLES, commands
+from tests.integration.servers.controller import ANSWERS, EXAMPLES, commands
 from tests.integration.servers.provider import Provider
 from tests.support import watch
 from tests.system.applications import images
@@ -30,7 +30,7 @@ def test_four_commands_put_an_application_online(provider: Provider, servers: li
         web["command"] = ["python3", "-m", "http.server", "--directory", "/etc/apt"]
         laptop.run(f"echo {shlex.quote(json.dumps({'name': 'shop', 'services': {'web': web}}))} > compose.yaml", "shop")
 
-        answers = f"--user admin --domain none --vip {vip} --alerts none --empty"
+        answers = f"{ANSWERS} --domain none --vip {vip}"
         for command in (install, f"{init.replace(EXAMPLES, server.address)} {answers}", up, deploy):
             print(laptop.run(command, FOLDER))
 
@@ -50,6 +50,6 @@ def test_the_sample_shop_needs_no_root(provider: Provider, servers: list[HostSpe
     with laptops.opened(provider.lab, f"{provider.public}.100", tmp_path) as laptop:
         base = laptop.offer(provider.lab.description()["images"]["base"], "library/python:3")
         laptop.run(install, FOLDER)
-        answers = f"--user admin --domain none --vip {provider.private}.30 --alerts none"
+        answers = f"{ANSWERS} --domain none --vip {provider.private}.30 --sample-shop"
         laptop.run(f"{init.replace(EXAMPLES, servers[0].address)} {answers}", FOLDER)
         assert "Send an order" in laptop.run(f"{image_bases.VARIABLE}={base} {up}", FOLDER)

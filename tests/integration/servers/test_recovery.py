@@ -16,7 +16,7 @@ import yaml
 
 from freehold.lab import Lab
 from freehold.lab.hosts import HostSpec
-from tests.integration.servers.controller import MEMORY_MB, Controller
+from tests.integration.servers.controller import ANSWERS, MEMORY_MB, Controller
 from tests.integration.servers.provider import Provider
 from tests.support import buckets, openbao, watch
 
@@ -52,7 +52,7 @@ def describe(controller: Controller, servers: list[HostSpec], floating: str, cla
     """Write the inventory. The public network is a bridge, so the program that moves the address has nothing to do."""
     claim.write_text("#!/bin/sh\n")
     hosts, users = ",".join(server.address for server in servers), f"--domain none --vip {floating} --claim {claim}"
-    controller.run(f"CLAIM_TOKEN=none .venv/bin/freehold init --hosts {hosts} --user admin {users} --alerts none")
+    controller.run(f"CLAIM_TOKEN=none .venv/bin/freehold init --hosts {hosts} {ANSWERS} {users} --sample-shop")
     file = controller.inventory / "hosts.yml"
     file.write_text(re.sub(r"memory_mb: \d+", f"memory_mb: {MEMORY_MB}", file.read_text()))
 

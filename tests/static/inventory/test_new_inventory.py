@@ -9,9 +9,12 @@ import yaml
 
 from freehold import paths
 from freehold.controller import playbooks
+from freehold.errors import UserError
+from freehold.operations.backup import recovery_sheet, safeguards
 from freehold.operations.init import new_inventory
 from freehold.operations.init.new_inventory import Wishes
 from tests.static.inventory.conftest import run_playbook, variables
+from tests.static.inventory.test_defaults import SAFE
 
 NAME, VIP = "production", "10.1.0.30"
 SERVERS = ["10.1.0.2", "10.1.0.3", "10.1.0.4"]
@@ -59,14 +62,32 @@ def read(*names: str) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("sample_shop", [True, False])
-def test_strangers_can_sign_up_only_for_the_shop(folder: Path, sample_shop: bool) -> None:
+def test_it_has_no_line_that_a_default_covers(folder: Path, sample_shop: bool) -> None:
     create(sample_shop=sample_shop)
     written = yaml.safe_load((folder / "group_vars/all/main.yml").read_text(encoding="utf-8"))
-    assert {name: value for name, value in written.items() if name.startswith("keycloak_")} == {
-        "keycloak_sign_up": sample_shop,
-        "keycloak_operators_second_factor": True,
-        "keycloak_own_audiences": True,
-    }
+    assert written.keys() & {*SAFE, "topology_tier_networks"} == set()
+    assert read("topology_application")["topology_application"].get("keycloak_sign_up", False) == sample_shop
+
+
+def test_up_demands_what_is_neither_set_nor_refused(folder: Path) -> None:
+    create()
+    with safeguards.demanded(NAME):
+        main = folder / "group_vars/all/main.yml"
+    main.write_text(main.read_text().replace("- offsite\n", ""))
+    with pytest.raises(UserError, match=r"topology_runs_without: \[offsite, alerts\]") as error:
+        safeguards.demanded(NAME).__enter__()
+    assert ("backup_offsite" in str(error.value), "alertmanager_receivers" in str(error.value)) == (True, False)
+
+
+def test_up_ends_with_the_recovery_sheet(folder: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    place = {"url": "https://s3.example.com/backups/shop", "access_key": "a", "secret_key": "{{ not a template"}
+    new_inventory.create(Wishes(NAME, SERVERS, "root", "example.com", VIP, "", "none", None, {"backup_offsite": place}))
+    assert yaml.safe_load((folder / "group_vars/all/main.yml").read_bytes())["topology_runs_without"] == ["alerts"]
+    with safeguards.demanded(NAME):
+        sheet = tmp_path / ".state" / NAME / recovery_sheet.FILE
+        sheet.parent.mkdir(parents=True, exist_ok=True)
+    assert recovery_sheet.Sheet.read(sheet).place == place
+    assert "the code in its last line" in capsys.readouterr().out
 
 
 @pytest.mark.usefixtures("folder")

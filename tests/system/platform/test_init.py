@@ -57,12 +57,13 @@ def test_the_inventory_is_complete(site: Site, tmp_path: Path, webhook: tuple[st
     words = ["init", "shop", "--user=admin", f"--hosts={','.join(addresses)}", "--domain=Shop.example.com"]
 
     refused = freehold(tmp_path, environment, *words, "--vip=dns")
-    assert (refused.returncode, "--alerts" in refused.stderr) == (2, True), refused.stderr
+    assert (refused.returncode, "--alerts" in refused.stderr, "--offsite" in refused.stderr) == (2, True, True)
     assert not (tmp_path / "shop").exists()
 
-    words += ["--vip=203.0.113.20", f"--alerts={address}"]
+    words += ["--vip=203.0.113.20", f"--alerts={address}", "--offsite=none", "--sample-shop"]
     refused = freehold(tmp_path, environment, *words)
     assert (refused.returncode, "--claim" in refused.stderr) == (2, True), refused.stderr
+    assert not (tmp_path / "shop").exists()
 
     done = freehold(tmp_path, environment | {"CLAIM_TOKEN": "made-up"}, *words, "--claim=hetzner")
     assert done.returncode == 0, done.stderr
@@ -84,7 +85,7 @@ def test_an_empty_inventory_has_no_secret_of_the_shop_and_no_unused_store(site: 
         "ANSIBLE_VAULT_PASSWORD_FILE": str(tmp_path / "password"),
     }
     words = ["--user=admin", f"--hosts={','.join(site.addresses[host] for host in hosts)}", "--domain=example.com"]
-    done = freehold(tmp_path, environment, "init", project.name, *words, "--vip=dns", "--alerts=none", "--empty")
+    done = freehold(tmp_path, environment, "init", project.name, *words, "--vip=dns", "--alerts=none", "--offsite=none")
     assert done.returncode == 0, done.stderr
     view = ["ansible-vault", "view", str(project / "inventories/production/group_vars/all/vault.yml")]
     vault = subprocess.run(view, env=os.environ | environment, input="", capture_output=True, text=True, check=True)
