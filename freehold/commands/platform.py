@@ -8,6 +8,7 @@ from freehold.commands.options import INVENTORY
 from freehold.commands.parameters import OneOf, Option
 lazy from freehold.controller import playbooks
 lazy from freehold.lab import layouts
+lazy from freehold.operations.backup import safeguards
 lazy from freehold.operations.platform import converge, removal, up
 
 COMMANDS = Panel(START)
@@ -36,7 +37,8 @@ def _up(inventory: str, layout: str) -> None:
     """
     if layout:
         os.environ[layouts.VARIABLE] = layout
-    up.up(inventory)
+    with safeguards.demanded(inventory):
+        up.up(inventory)
 
 
 @COMMANDS.command("prepare", params=[INVENTORY])

@@ -14,6 +14,7 @@ from freehold.model import images
 from freehold.model.forms import NAME_PATTERN
 lazy from freehold.compose import deploy, removal
 lazy from freehold.controller import playbooks
+lazy from freehold.operations.backup import restore
 lazy from freehold.operations.deploys import daily, deploy_keys, history
 lazy from freehold.operations.services import buckets, databases, remote, service_removal
 
@@ -273,8 +274,23 @@ def _remove(inventory: str, service: str, project: bool, delete_data: bool, conf
 
 @COMMANDS.command(
     "bucket",
-    params=[Argument(["name"], envvar="BUCKET", example="pictures", help="Name of the bucket."), INVENTORY],
+    params=[
+        Argument(["name"], envvar="BUCKET", example="pictures", help="Name of the bucket."),
+        Option(
+            ["--undelete"],
+            example="2027-01-05 14:30",
+            is_usual=False,
+            help="Instead, bring back the objects that were deleted since this time. By default in your zone.",
+        ),
+        Option(["--prefix"], envvar="KEY_PREFIX", example="chairs/", is_usual=False, help="Only keys that start so."),
+        INVENTORY,
+    ],
 )
-def _bucket(inventory: str, name: str) -> None:
+def _bucket(inventory: str, name: str, undelete: str, prefix: str) -> None:
     """Print the address and key of a bucket, as variables for the `aws` command and for boto3."""
-    buckets.show(inventory, name)
+    if undelete:
+        buckets.undelete(inventory, name, prefix, restore.moment(undelete, "undelete"))
+    elif prefix:
+        raise click.UsageError("--prefix needs --undelete.")
+    else:
+        buckets.show(inventory, name)

@@ -15,6 +15,7 @@ from freehold.model import deploy_keys, public_names
 from freehold.service_data import secret_versions, service_numbers
 
 GRANTS = "service_compose_grants"
+DEFAULTS = "topology_default_quotas"
 QUOTAS = ("swift_default_quota_mb", "rabbitmq_queue_quota_mb", "rabbitmq_max_queues")
 
 
@@ -57,7 +58,7 @@ class Inventory:
             name,
             "app[0]:postgres[0]:rabbitmq[0]:edge[0]",
             "group_names",
-            *dict.fromkeys((*wanted, *QUOTAS, *public_names.VARIABLES, deploy_keys.VARIABLE)),
+            *dict.fromkeys((*wanted, *QUOTAS, DEFAULTS, *public_names.VARIABLES, deploy_keys.VARIABLE)),
         )
         if not (found := _first(hosts, "app")):
             raise UserError(f"inventories/{name} has no host in the group app.")
@@ -93,13 +94,18 @@ def _first(hosts: Mapping[str, Mapping[str, Any]], group: str) -> Mapping[str, A
 def _quotas(storage: Mapping[str, Any], broker: Mapping[str, Any]) -> dict[str, int]:
     """Return the limits that are set on the hosts with the buckets and with the queues."""
     quotas = {}
-    if bucket_mb := whole_number(storage.get("swift_default_quota_mb")):
+    if bucket_mb := _quota(storage, "swift_default_quota_mb"):
         quotas["quota_mb"] = bucket_mb
-    if whole_number(broker.get("rabbitmq_queue_quota_mb")):
+    if _quota(broker, "rabbitmq_queue_quota_mb"):
         default = specs.read(paths.ROLES / "rabbitmq").defaults["rabbitmq_max_queues"]
         # With 0, the queues of `needs` are the only ones that a service can have.
         quotas["queues"] = whole_number(broker["rabbitmq_max_queues"]) or default
     return quotas
+
+
+def _quota(host: Mapping[str, Any], name: str) -> int | None:
+    """Return a quota of a host, or its default."""
+    return whole_number(host[DEFAULTS][name] if host.get(name) == "" else host.get(name))
 
 
 def whole_number(value: object) -> int | None:

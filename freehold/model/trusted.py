@@ -5,17 +5,10 @@ from typing import Any
 
 from freehold.model import passwords
 from freehold.model.needs import KINDS
-from freehold.model.services import read_only
 
 Entry = Mapping[str, Any]
 # The key of `topology_needs` that lists the stores of a kind.
 LISTS = {"postgres": "databases", "valkey": "valkeys"}
-
-
-def has_trusted_database(entries: Iterable[Entry]) -> bool:
-    """Return whether one of the entries of `services` needs no login for its database."""
-    needs = (service.needs.get("postgres") for service, _ in read_only(entries, "needs"))
-    return any(need and need.is_trusted for need in needs)
 
 
 def trusted_stores(needs: Entry, services: Sequence[Entry], network_prefix: str) -> list[dict[str, Any]]:

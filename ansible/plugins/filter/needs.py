@@ -54,7 +54,7 @@ class FilterModule:
             *(resources.needs_clashes, resources.has_passwords, resources.unused_data),
             *(passwords.needs_password, passwords.needs_users),
             *(trusted.trusted_stores, trusted.trusted_ports, trusted.trusted_passwords, trusted.trusted_logins),
-            *(trusted.has_trusted_database, postgres.member_databases),
+            postgres.member_databases,
             *(valkey.own_valkeys, login.needs_clients, bucket.bucket_keys, bucket.bucket_quotas),
         )
         return {one.__name__: one for one in filters}

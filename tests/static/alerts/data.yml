@@ -167,7 +167,7 @@ tests:
             exp_annotations:
               dashboard: "/d/freehold-postgresql"
               runbook: "docs/runbooks/PostgresNoSynchronousStandby.md"
-              summary: "The PostgreSQL primary has 0 synchronous standbys. New data is on one disk only."
+              summary: "The PostgreSQL primary has 0 synchronous standbys. Writes wait, or are on one disk only."
   - name: "PostgresNoSynchronousStandby: not yet"
     interval: 15s
     input_series:

@@ -330,7 +330,8 @@ def test_up_to_a_quota_needs_no_grant(tmp_path: Path, needs: str) -> None:
 @pytest.mark.parametrize(
     ("more", "quotas"),
     [
-        ("", {}),
+        ("[rabbitmq]\nmq1", {"quota_mb": 5120, "queues": 100}),
+        ("[postgres:vars]\nswift_default_quota_mb=0", {}),
         (
             "[postgres:vars]\nswift_default_quota_mb=50\n[rabbitmq]\nmq1 rabbitmq_queue_quota_mb=1",
             {"quota_mb": 50, "queues": 100},

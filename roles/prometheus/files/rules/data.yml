@@ -54,7 +54,7 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "The PostgreSQL primary has {{ $value }} synchronous standbys. New data is on one disk only."
+          summary: "The PostgreSQL primary has {{ $value }} synchronous standbys. Writes wait, or are on one disk only."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-postgresql"
           runbook: docs/runbooks/PostgresNoSynchronousStandby.md
       # Counts only hosts that are up. HostDown reports the others.

@@ -90,6 +90,7 @@ def _render(folder: Path, services: list[dict[str, Any]]) -> None:
     inventory = Inventory(folder)
     inventory.hosts["valkey"] = {"hosts": {"data1": {}}}
     inventory.everywhere |= {"services": services, "sample_shop_enabled": False, "backup_passphrase": ""}
+    inventory.everywhere["patroni_synchronous_strict"] = False  # most tests run no standby
     inventory.everywhere["topology_tier_networks"]["data"] = ["192.0.2.48/28"]
     tasks = yaml.safe_load((ROOT / "roles/patroni/tasks/service.yml").read_text())
     member = tasks[-1]["freehold.platform.patroni_member"] | {"reload": False, "unit_changed": False}
