@@ -29,6 +29,14 @@ argument_specs:
           acknowledged commits in any case.
         type: int
         default: 268435456
+      patroni_synchronous_strict:
+        description: >-
+          Whether a commit always waits until a second host has it, by default with three or more data hosts. Writes
+          then wait while no standby runs. With C(false), the primary confirms them alone, and its disk has the only
+          copy.
+        type: bool
+        default: >-
+          {{ groups['postgres'] | default([]) | difference(groups['replica'] | default([])) | length >= 3 }}
       patroni_memory_percent:
         description: >-
           PostgreSQL's share of the memory that the data tier has on the host, in percent. Other services of the tier
@@ -37,11 +45,10 @@ argument_specs:
         default: 25
       patroni_max_connections:
         description: >-
-          Maximum number of connections to PostgreSQL: 100, or 500 with C(topology_has_trusted_database). The
-          poolers in front of it accept many more. A higher value restarts PostgreSQL, one host at a time. A running
-          cluster does not take a lower one.
+          Maximum number of connections to PostgreSQL. The poolers in front of it accept many more. A higher value
+          restarts PostgreSQL, one host at a time. A running cluster does not take a lower one.
         type: int
-        default: "{{ 500 if topology_has_trusted_database | bool else 100 }}"
+        default: 500
       patroni_wal_mb:
         description: Size of the write-ahead log between two checkpoints, in MiB.
         type: int
@@ -69,9 +76,11 @@ argument_specs:
         type: int
         default: 2048
       patroni_default_quota_mb:
-        description: Size in MiB above which a database is stopped, except Keycloak's. With 0, there is no such limit.
+        description: >-
+          Size in MiB above which a database is stopped, except Keycloak's. By default a quarter of the disk. With 0,
+          there is no such limit.
         type: int
-        default: 0
+        default: "{{ topology_default_quotas.patroni_default_quota_mb }}"
       patroni_quotas_mb:
         description: Quotas in MiB that replace C(patroni_default_quota_mb), by the name of the database.
         type: dict

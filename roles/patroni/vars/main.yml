@@ -82,6 +82,7 @@ __patroni_dynamic:
   maximum_lag_on_failover: "{{ patroni_maximum_lag | int }}"
   primary_start_timeout: 0
   synchronous_mode: quorum
+  synchronous_mode_strict: "{{ patroni_synchronous_strict | bool }}"
   synchronous_node_count: 1
   failsafe_mode: true
   # The primary keeps WAL for each absent data host, for any length of time but only up to max_slot_wal_keep_size.
@@ -234,8 +235,6 @@ __patroni_rules:
     msg: >-
       patroni_max_connections must be at least {{ __patroni_connections }} for the databases of all services (it is
       {{ patroni_max_connections }}). Raise it, or lower `needs.postgres.connections` of a service.
-  - that: topology_has_trusted_database | bool or not topology_needs.databases | selectattr('trusted', 'defined')
-    msg: topology_has_trusted_database is false, but a service has `needs.postgres.trusted`. Remove the variable.
   - that: __patroni_version | int >= 17
     msg: "topology_postgres_version must be at least 17 (it is {{ topology_postgres_version }})."
   - that: __patroni_hosts | length > 0
