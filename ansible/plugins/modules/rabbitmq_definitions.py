@@ -148,12 +148,11 @@ def password_matches(password: str, stored: str) -> bool:
 
 
 def quota_policies(queue_mb: int) -> dict[str, dict[str, Any]]:
-    """Return the operator policies that limit each queue, by name. A full queue refuses messages, and loses none."""
-    stream = {"max-length-bytes": queue_mb << 20}
-    queue = stream | {"max-length": queue_mb * MESSAGES_PER_MB, "overflow": "reject-publish"}
+    """Return the operator policies that limit each queue, by name. A full stream would drop its messages."""
+    queue = {"max-length-bytes": queue_mb << 20, "max-length": queue_mb * MESSAGES_PER_MB, "overflow": "reject-publish"}
     return {
-        QUOTA + kind: {"pattern": ".*", "apply-to": kind, "priority": 0, "definition": definition}
-        for kind, definition in {"classic_queues": queue, "quorum_queues": queue, "streams": stream}.items()
+        QUOTA + kind: {"pattern": ".*", "apply-to": kind, "priority": 0, "definition": queue}
+        for kind in ("classic_queues", "quorum_queues")
         if queue_mb
     }
 
