@@ -65,7 +65,8 @@ groups:
         expr: >-
           slo:errors:ratio_rate1h{slo="availability"} > 0.0072
           and slo:errors:ratio_rate5m{slo="availability"} > 0.0072
-          and avg_over_time(slo:errors:rate5m{slo="availability"}[1h]) * 3600 >= 10
+          and sum_over_time(slo:errors:rate5m{slo="availability"}[1h:1m]) * 60 >= 10
+          and last_over_time(slo:objective:ratio{slo="availability"}[1h] offset 1h)
         labels: {severity: critical}
         annotations:
           summary: >-
@@ -77,7 +78,8 @@ groups:
         expr: >-
           slo:errors:ratio_rate6h{slo="availability"} > 0.003
           and slo:errors:ratio_rate30m{slo="availability"} > 0.003
-          and avg_over_time(slo:errors:rate5m{slo="availability"}[6h]) * 21600 >= 10
+          and sum_over_time(slo:errors:rate5m{slo="availability"}[6h:1m]) * 60 >= 10
+          and last_over_time(slo:objective:ratio{slo="availability"}[1h] offset 6h)
         labels: {severity: critical}
         annotations:
           summary: >-
@@ -89,7 +91,8 @@ groups:
         expr: >-
           slo:errors:ratio_rate3d{slo="availability"} > 0.0005
           and slo:errors:ratio_rate6h{slo="availability"} > 0.0005
-          and avg_over_time(slo:errors:rate5m{slo="availability"}[3d]) * 259200 >= 10
+          and sum_over_time(slo:errors:rate5m{slo="availability"}[3d:1m]) * 60 >= 10
+          and last_over_time(slo:objective:ratio{slo="availability"}[1h] offset 3d)
         labels: {severity: warning}
         annotations:
           summary: >-
@@ -101,7 +104,8 @@ groups:
         expr: >-
           slo:errors:ratio_rate1h{slo="latency"} > 0.144
           and slo:errors:ratio_rate5m{slo="latency"} > 0.144
-          and avg_over_time(slo:errors:rate5m{slo="latency"}[1h]) * 3600 >= 10
+          and sum_over_time(slo:errors:rate5m{slo="latency"}[1h:1m]) * 60 >= 10
+          and last_over_time(slo:objective:ratio{slo="latency"}[1h] offset 1h)
         labels: {severity: critical}
         annotations:
           summary: >-
@@ -113,7 +117,8 @@ groups:
         expr: >-
           slo:errors:ratio_rate6h{slo="latency"} > 0.06
           and slo:errors:ratio_rate30m{slo="latency"} > 0.06
-          and avg_over_time(slo:errors:rate5m{slo="latency"}[6h]) * 21600 >= 10
+          and sum_over_time(slo:errors:rate5m{slo="latency"}[6h:1m]) * 60 >= 10
+          and last_over_time(slo:objective:ratio{slo="latency"}[1h] offset 6h)
         labels: {severity: critical}
         annotations:
           summary: >-
@@ -125,7 +130,8 @@ groups:
         expr: >-
           slo:errors:ratio_rate3d{slo="latency"} > 0.01
           and slo:errors:ratio_rate6h{slo="latency"} > 0.01
-          and avg_over_time(slo:errors:rate5m{slo="latency"}[3d]) * 259200 >= 10
+          and sum_over_time(slo:errors:rate5m{slo="latency"}[3d:1m]) * 60 >= 10
+          and last_over_time(slo:objective:ratio{slo="latency"}[1h] offset 3d)
         labels: {severity: warning}
         annotations:
           summary: >-
@@ -137,7 +143,8 @@ groups:
         expr: >-
           slo:errors:ratio_rate1h{slo="settlement"} > 0.144
           and slo:errors:ratio_rate5m{slo="settlement"} > 0.144
-          and avg_over_time(slo:errors:rate5m{slo="settlement"}[1h]) * 3600 >= 10
+          and sum_over_time(slo:errors:rate5m{slo="settlement"}[1h:1m]) * 60 >= 10
+          and last_over_time(slo:objective:ratio{slo="settlement"}[1h] offset 1h)
         labels: {severity: critical}
         annotations:
           summary: >-
@@ -149,7 +156,8 @@ groups:
         expr: >-
           slo:errors:ratio_rate6h{slo="settlement"} > 0.06
           and slo:errors:ratio_rate30m{slo="settlement"} > 0.06
-          and avg_over_time(slo:errors:rate5m{slo="settlement"}[6h]) * 21600 >= 10
+          and sum_over_time(slo:errors:rate5m{slo="settlement"}[6h:1m]) * 60 >= 10
+          and last_over_time(slo:objective:ratio{slo="settlement"}[1h] offset 6h)
         labels: {severity: critical}
         annotations:
           summary: >-
@@ -161,7 +169,8 @@ groups:
         expr: >-
           slo:errors:ratio_rate3d{slo="settlement"} > 0.01
           and slo:errors:ratio_rate6h{slo="settlement"} > 0.01
-          and avg_over_time(slo:errors:rate5m{slo="settlement"}[3d]) * 259200 >= 10
+          and sum_over_time(slo:errors:rate5m{slo="settlement"}[3d:1m]) * 60 >= 10
+          and last_over_time(slo:objective:ratio{slo="settlement"}[1h] offset 3d)
         labels: {severity: warning}
         annotations:
           summary: >-
