@@ -12,7 +12,7 @@ from ansible.executor import task_executor
 from ansible.inventory.manager import InventoryManager
 from ansible.vars import manager
 
-from freehold.ansible_compat.masking import leave_short_values
+from freehold.ansible_compat.masking import leave_harmless_values
 from freehold.ansible_compat.template_cache import CACHE
 
 if TYPE_CHECKING:
@@ -51,7 +51,7 @@ else:
 
     transport_config.parse_python_path = _with_umask
 
-leave_short_values()
+leave_harmless_values()
 
 # Templates create many objects that live briefly. By default, Python looks for garbage after every 2,000 of them.
 gc.set_threshold(50_000, 20, 20)

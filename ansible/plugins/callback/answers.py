@@ -7,7 +7,7 @@ from ansible.executor.stats import AggregateStats
 from ansible.executor.task_result import CallbackTaskResult
 from ansible_collections.ansible.posix.plugins.callback.json import CallbackModule as Json
 
-from freehold.ansible_compat.masking import leave_short_values, unmasked
+from freehold.ansible_compat.masking import leave_harmless_values, unmasked
 
 DOCUMENTATION = r"""
 name: answers
@@ -28,7 +28,7 @@ class CallbackModule(Json):
     def __init__(self) -> None:
         """Keep the reasons of failures readable."""
         super().__init__()
-        leave_short_values()
+        leave_harmless_values()
 
     def _record_task_result(self, on_info: dict[str, bool], result: CallbackTaskResult, **more: Any) -> None:  # noqa: ANN401
         # Commands show the reason of a failure to the user.

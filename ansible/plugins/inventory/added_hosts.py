@@ -5,7 +5,7 @@ from typing import Any
 
 from ansible.plugins.inventory import BaseInventoryPlugin
 from freehold.ansible_compat.deepcopy_patch import share_strings
-from freehold.ansible_compat.masking import leave_short_values
+from freehold.ansible_compat.masking import leave_harmless_values
 from freehold.controller.fleet import Fleet
 
 DOCUMENTATION = r"""
@@ -38,7 +38,7 @@ class InventoryModule(BaseInventoryPlugin):
         """Read the added hosts."""
         super().parse(inventory, loader, path, cache)
         share_strings()
-        leave_short_values()  # ansible-inventory loads no strategy
+        leave_harmless_values()  # ansible-inventory loads no strategy
         self._read_config_data(path)
         here = Path(path).resolve().parent
         folder = self.get_option("folder") or f"../../.state/{here.name}"

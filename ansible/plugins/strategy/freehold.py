@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any
 from ansible.plugins.loader import callback_loader, shell_loader
 
 from ansible import constants
+from freehold.ansible_compat.masking import leave_operators
 from freehold.ansible_compat.strategy import Strategy, facts_kept_apart
 
 if TYPE_CHECKING:
@@ -40,7 +41,8 @@ class StrategyModule(Strategy):
         """Run a play. In the lab, four hosts work at once, or as many as form etcd's cluster together."""
         play = self.play_of(iterator)
         self._secure(play)
-        if self.first_host_variables(play).get("fleet_provider") == "lab":
+        leave_operators(variables := self.first_host_variables(play))
+        if variables.get("fleet_provider") == "lab":
             self.limit_workers(max(LAB_HOSTS_AT_ONCE, len(self.group("etcd"))))
         # Any answer of a host can contain facts. As variables, they would replace `address` or the names to be signed.
         with facts_kept_apart():

@@ -12,7 +12,8 @@ from freehold import paths
 from freehold.controller import playbooks
 from freehold.controller.progress import CommandError, Phase
 
-SECRETS = {"passphrase": "made-up-only-for-a-test", "debug": "1", "workers": 0}
+SECRETS = {"passphrase": "made-up-only-for-a-test", "debug": "1", "workers": 0, "smtp_password": "pw42"}
+NOTES = {"service_secrets": {"web": {"KEY": [{"version": "1", "state": "given", "by": "anna", "base64": "YQ=="}]}}}
 
 
 @pytest.fixture
@@ -25,7 +26,7 @@ def inventory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> str:
     vault.parent.mkdir(parents=True)
     (tmp_path / "site/hosts").write_text("here ansible_connection=local address=192.0.2.11\n")
     encrypt = ["ansible-vault", "encrypt", "--output", str(vault), "-"]
-    subprocess.run(encrypt, input=yaml.safe_dump(SECRETS), text=True, check=True, capture_output=True)
+    subprocess.run(encrypt, input=yaml.safe_dump(SECRETS | NOTES), text=True, check=True, capture_output=True)
     return os.path.relpath(tmp_path / "site", paths.project() / "inventories")
 
 
@@ -65,6 +66,17 @@ def test_the_reason_of_a_failure_hides_passwords(
     (tmp_path / "play.yml").write_text(yaml.safe_dump([{"hosts": "all", "tasks": tasks}]))
     monkeypatch.setattr(playbooks, "playbook", lambda _: str(tmp_path / "play.yml"))
     assert playbooks.answers(inventory, "all", "play")["here"]["msg"] == "192.0.2.11 $REDACTED$"
+
+
+def test_a_short_password_is_masked_but_not_who_has_set_a_secret(
+    inventory: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    tasks = [{"name": "Break", "fail": {"msg": "/home/anna was given {{ smtp_password }} 1 time"}}]
+    (tmp_path / "play.yml").write_text(yaml.safe_dump([{"hosts": "all", "tasks": tasks}]))
+    monkeypatch.setattr(playbooks, "playbook", lambda _: str(tmp_path / "play.yml"))
+    with pytest.raises(CommandError, match=r"/home/anna was given \$REDACTED\$ 1 time"):
+        playbooks.run("play", inventory, Phase("site"), tmp_path / "log")
+    assert "pw42" not in (tmp_path / "log").read_text()
 
 
 def test_the_list_of_an_inventory_has_its_addresses(inventory: str, tmp_path: Path) -> None:
