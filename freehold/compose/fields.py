@@ -6,7 +6,6 @@ import shlex
 from dataclasses import dataclass
 from typing import Any
 
-from freehold.compose.filled import Filled
 from freehold.errors import UserError
 from freehold.model.forms import visible
 
@@ -74,9 +73,6 @@ class Fields:
         found: dict[str, str | None] = {}
         for item in self.texts(key):
             name, sign, value = item.partition("=")
-            if isinstance(item, Filled):
-                value = Filled(value)
-                value.names = item.names
             found[name] = value if sign else None
         return found
 

@@ -1,9 +1,7 @@
 """Turn mounted settings, `configs` and `secrets` into the `files` of an entry."""
 
 import base64
-import hashlib
 import os
-import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import islice
@@ -12,22 +10,12 @@ from typing import Any
 
 from freehold.compose import mounts
 from freehold.compose.fields import Fields
-from freehold.compose.filled import Filled
 from freehold.compose.service import Service
-from freehold.compose.settings import SECRET_VALUE
 from freehold.errors import UserError
 from freehold.model.files import MAX_FILES, MAX_MB
-from freehold.operations.services import service_secrets
 
 MAX_BYTES = MAX_MB * 2**20
 LIMIT = f"A service can get {MAX_FILES} files with {MAX_MB} MB together"
-_SECRET_PATH = re.compile(r"(?i)/run/secrets/|\.(key|p12|pfx|jks|env)$|htpasswd|secret|credential|passw|/id_[a-z0-9]+$")
-# A name such as `password`, and a value that is neither a variable nor a switch.
-_SECRET_LINE = re.compile(
-    r"(?im)PRIVATE KEY-----|(pass(word|wd|phrase)?|secret|token|(api|access|secret|private)[_-]?key)['\"]?"
-    r"([ \t]*(=>|[:=,>])[ \t]*['\"]?|[ \t]+['\"]|(?<=requirepass) )"
-    r"(?!(true|false|null|none|env|os)\b)[\w+/!@*-]"
-)
 
 
 @dataclass(frozen=True)
@@ -38,7 +26,6 @@ class File:
     content: bytes
     mode: str = "0644"
     folder: str = ""
-    is_secret: bool = False
 
 
 def text_of(content: bytes) -> str | None:
@@ -47,11 +34,6 @@ def text_of(content: bytes) -> str | None:
         return None if b"\0" in content else content.decode()
     except UnicodeError:
         return None
-
-
-def looks_secret(text: str) -> bool:
-    """Return whether a text may have a password or a key."""
-    return bool(_SECRET_LINE.search(text) or SECRET_VALUE.search(text))
 
 
 def below(folder: Path) -> list[Path]:
@@ -122,14 +104,9 @@ def of_configs(service: Service) -> list[File]:
             declared = Fields(service.document.content, "").below(key).below(name)
             path = os.path.join(folder, one.text("target") or name)
             mode = one.text("mode", "0?o?[0-7]{1,4}", "a mode such as 0440").replace("o", "")
-            is_secret = (
-                key == "secrets"
-                or bool(declared.text("environment"))
-                or isinstance(declared.values.get("content"), Filled)
-            )
             if (content := _declared(service, key, name, declared)) is not None:
                 # The file's owner may not be the program's user.
-                found.append(File(path, content, "0555" if int(mode or "0", 8) & 0o111 else "0444", "", is_secret))
+                found.append(File(path, content, "0555" if int(mode or "0", 8) & 0o111 else "0444"))
     return found
 
 
@@ -149,30 +126,17 @@ def _declared(service: Service, key: str, name: str, declared: Fields) -> bytes 
 
 
 def items(service: Service, found: Sequence[File]) -> list[dict[str, Any]]:
-    """Return the key `files`, and put what may be secret into the service's `secrets`. The innermost mount counts."""
+    """Return the key `files`. The innermost mount counts."""
     by_path = {one.path: one for one in sorted(found, key=lambda one: (not one.folder, len(one.folder)))}
     if len(by_path) > MAX_FILES or sum(len(one.content) for one in by_path.values()) > MAX_BYTES:
         service.problems.append(f"volumes: it mounts too much. {LIMIT}. Copy the others into the image.")
         return []
     return [
-        {"path": path, **_body(service, one), "mode": one.mode} | ({"folder": one.folder} if one.folder else {})
+        {"path": path, **_body(one), "mode": one.mode} | ({"folder": one.folder} if one.folder else {})
         for path, one in sorted(by_path.items())
     ]
 
 
-def _body(service: Service, file: File) -> dict[str, str]:
+def _body(file: File) -> dict[str, str]:
     text = text_of(file.content)
-    is_named = file.is_secret or bool(_SECRET_PATH.search(file.path))
-    if not file.content or not (is_named or looks_secret(text or "")):
-        return {"base64": base64.b64encode(file.content).decode()} if text is None else {"content": text}
-    if text is None or len(file.content) > service_secrets.MAX_BYTES:
-        remark = f"{file.path} may have a secret, but the vault takes only texts of {service_secrets.MAX_BYTES} bytes"
-        if is_named or text is None:
-            service.problems.append(f"volumes: {remark}. Encode it, or copy it into the image.")
-        elif not any(one.get("content") == text for one in service.previous.get("files", [])):
-            service.questions.append(f"{remark}. Write it into the inventory as it is?")
-        return {"content": "" if is_named else text or ""}
-    stem = re.sub("[^A-Z0-9]+", "_", Path(file.path).name.upper())[:60]
-    name = f"FILE_{stem}_{hashlib.sha256(file.path.encode()).hexdigest()[:6].upper()}"
-    service.secrets[name] = text
-    return {"secret": name}
+    return {"base64": base64.b64encode(file.content).decode()} if text is None else {"content": text}

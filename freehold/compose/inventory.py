@@ -13,6 +13,7 @@ from freehold.controller import playbooks, specs
 from freehold.errors import UserError
 from freehold.model import deploy_keys, public_names
 from freehold.service_data import secret_versions, service_numbers
+from freehold.service_data.compose_entries import EARLIER_KEYS, KEY
 
 GRANTS = "service_compose_grants"
 QUOTAS = ("swift_default_quota_mb", "rabbitmq_queue_quota_mb", "rabbitmq_max_queues")
@@ -51,13 +52,13 @@ class Inventory:
     def read(cls, name: str) -> Inventory:
         """Return the inventory with this name."""
         file = record.file_of(name)
-        projects = record.read(file)
+        record.written(file)  # Ansible would report a damaged file less clearly
         wanted = ("groups", "topology_services", "topology_url", "topology_state_dir", secret_versions.VARIABLE, GRANTS)
         hosts = playbooks.variables(
             name,
             "app[0]:postgres[0]:rabbitmq[0]:edge[0]",
             "group_names",
-            *dict.fromkeys((*wanted, *QUOTAS, *public_names.VARIABLES, deploy_keys.VARIABLE)),
+            *dict.fromkeys((*wanted, *QUOTAS, *public_names.VARIABLES, deploy_keys.VARIABLE, KEY, EARLIER_KEYS)),
         )
         if not (found := _first(hosts, "app")):
             raise UserError(f"inventories/{name} has no host in the group app.")
@@ -65,10 +66,11 @@ class Inventory:
         if not isinstance(grants, list) or not all(isinstance(one, dict) and "project" in one for one in grants):
             raise UserError(f"{GRANTS} must be a list such as [{{project: shop, secret: stripe_key}}].")
         keys, _ = deploy_keys.read(found[deploy_keys.VARIABLE] or [])
+        record.use_keys(name, [found[KEY], *found[EARLIER_KEYS]])
         return cls(
             groups={group: len(hosts) for group, hosts in found["groups"].items()},
             services=found["topology_services"],
-            projects=projects,
+            projects=record.read(file),
             owners=record.owners(file),
             grants=grants,
             site=urlsplit(found["topology_url"]).hostname or "",

@@ -9,7 +9,6 @@ from typing import Any
 
 from freehold.compose.document import Document
 from freehold.compose.fields import Fields
-from freehold.compose.filled import Filled
 
 EXTENSION = "x-freehold"
 ONLY_LOCAL = "move it to a file that you do not deploy"
@@ -40,7 +39,7 @@ class Declared:
 class Service:
     """`key` is its name in the file, and `name` that on the platform. `problems` stop the deploy, `notes` do not.
 
-    `secrets` come from the file, and `other_secrets` from `freehold secrets set`. `files` are those that it reads.
+    `other_secrets` are those from `freehold secrets set` that it keeps. `files` are those that it reads.
     `previous` is its entry of the last deploy. `declared` is known once its image is built.
     """
 
@@ -52,7 +51,6 @@ class Service:
     outcome: str = ""
     source: Source = Source()
     entry: dict[str, Any] = field(default_factory=dict)
-    secrets: dict[str, str] = field(default_factory=dict)
     other_secrets: list[str] = field(default_factory=list)
     files: list[tuple[str, Path]] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
@@ -92,14 +90,24 @@ class Service:
         bare = {name: None for name, value in given.items() if value is None}
         known = self.document.parser.resolve(bare) if bare else {}
         return {
-            name: Filled(known[name]) if value is None else value
+            name: known[name] if value is None else value
             for name, value in given.items()
             if value is not None or name in known
         }
 
     @cached_property
     def environment(self) -> dict[str, str]:
-        """Return the variables of its containers."""
+        """Return the variables of its containers. The plan can change them."""
+        return self.of_compose | self.own_settings
+
+    @cached_property
+    def own_settings(self) -> dict[str, str]:
+        """Return `x-freehold.settings`, which can have placeholders."""
+        return self.variables(self.extension, "settings")
+
+    @cached_property
+    def of_compose(self) -> dict[str, str]:
+        """Return the variables that it has under Compose."""
         files = []
         for one in self.fields.each("env_file"):
             file = self.path(one.text("path"))
@@ -111,8 +119,7 @@ class Service:
             elif one.flag("required", default=True):
                 self.problems.append(f"env_file: {self.document.boundary.name(file)} does not exist. Create it.")
         resolved = self.document.parser.resolve(self.fields.pairs("environment"), files) if files else {}
-        found: dict[str, str] = {name: Filled(value) for name, value in resolved.items()}
-        return found | self.variables(self.fields, "environment") | self.variables(self.extension, "settings")
+        return resolved | self.variables(self.fields, "environment")
 
     def holder(self, key: str) -> Fields:
         """Return the mapping whose value counts, for a key that both Compose and an entry have."""

@@ -15,6 +15,13 @@ from freehold.controller import playbooks, secrets
 from freehold.errors import UserError
 
 ENCRYPTED = b"$ANSIBLE_VAULT"
+# In the project. Hold it from reading a vault until you have changed it.
+LOCK = ".state/locks/vault"
+
+
+def file_of(inventory: str) -> Path:
+    """Return the file with an inventory's secrets."""
+    return (secrets.file(inventory) or paths.inventory(inventory) / "group_vars/all/vault.yml").resolve()
 
 
 def password_file(inventory: str) -> Path:
@@ -67,7 +74,7 @@ class Vault:
     """The file, which may be encrypted with ansible-vault."""
 
     def __init__(self, inventory: str) -> None:
-        self.file = (secrets.file(inventory) or paths.inventory(inventory) / "group_vars/all/vault.yml").resolve()
+        self.file = file_of(inventory)
         if not self.file.is_file():
             raise UserError(f"{paths.short(self.file)} does not exist. It must have the secrets of the environment.")
         content = self.file.read_bytes()

@@ -10,6 +10,8 @@ from freehold.model.forms import Form
 from freehold.model.section import Place, Section
 
 SECRETS = PurePosixPath("/run/secrets")
+# The variables of Compose services that no setting can hold. `freehold shell` reads them there.
+VARIABLES = "/run/variables"
 MAX_FILES, MAX_MB = 1000, 8
 # Linux starts no program with a variable of 128 KiB.
 MAX_VARIABLE_BYTES = 100_000

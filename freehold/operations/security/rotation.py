@@ -52,11 +52,13 @@ BOTH = (
 )
 PASSPHRASE = "backup_passphrase"  # noqa: S105  (the name of a variable)
 # Lists of earlier values, the newest first. A database that is restored to an earlier time has an earlier secret of
-# Keycloak, and the key of existing backups comes from the first passphrase. OpenBao decrypts with all its secrets.
+# Keycloak, and the key of existing backups comes from the first passphrase. OpenBao decrypts with all its secrets,
+# and compose.yml keeps its key until the next deploy.
 EARLIER = {
     "openbao_secret": "openbao_secrets_previous",
     "keycloak_admin_secret": "keycloak_admin_secrets_previous",
     PASSPHRASE: "backup_passphrases_previous",
+    "topology_compose_key": "topology_compose_keys_previous",
 }
 # No request of a user needs these for a new connection.
 AT_ONCE = (

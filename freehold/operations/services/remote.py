@@ -9,9 +9,16 @@ from typing import NoReturn
 from freehold.controller import resolved, ssh
 from freehold.controller.progress import notes
 from freehold.errors import NoAnswerError, UserError, WrongValueError
+from freehold.model.files import VARIABLES
 
 JOBS = "/usr/local/lib/freehold/replicas/jobs.py"
 ANY_SHELL = ("sh", "-c", "command -v bash >/dev/null && exec bash || exec sh")
+# `podman exec` lacks the variables that a container got as files. The dot keeps a value's last line breaks.
+WITH_VARIABLES = (
+    *("sh", "-c"),
+    f'for f in {VARIABLES}/*; do v=$(cat "$f"; echo .); set -- "${{f##*/}}=${{v%.}}" "$@"; done; exec env "$@"',
+    "sh",
+)
 
 
 def _hosts(inventory: str, name: str) -> dict[str, list[str]]:
@@ -52,7 +59,10 @@ def shell(inventory: str, service: str, host: str, words: tuple[str, ...]) -> in
         if service in replicas:
             is_person = sys.stdin.isatty() and sys.stdout.isatty()
             enter = ["sudo", "podman", "exec", "--interactive", *["--tty"] * is_person, "--", replicas[service]]
-            return ssh.attach(login, shlex.join([*enter, *command]), terminal=is_person)
+            # An image can be without a shell.
+            probe = shlex.join(["sudo", "podman", "exec", replicas[service], "sh", "-c", f"test -d {VARIABLES}"])
+            first = () if ssh.ask(ssh.shared(login), probe).returncode else WITH_VARIABLES
+            return ssh.attach(login, shlex.join([*enter, *first, *command]), terminal=is_person)
         running |= replicas.keys()
     if not answered:
         raise ssh.no_answer()

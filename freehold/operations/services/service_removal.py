@@ -14,8 +14,8 @@ def remove(inventory: str, service: str, *, delete_data: bool, confirm: str) -> 
     Raises:
         UserError: the inventory still has the service, so nothing would be removed.
     """
-    found = playbooks.first(inventory, "app[0]", "topology_services", "topology_needs", "topology_compose_services")
-    projects = found["topology_compose_services"] or {}
+    found = playbooks.first(inventory, "app[0]", "topology_services", "topology_needs", "topology_compose_projects")
+    projects = found["topology_compose_projects"] or {}
     if service in projects:
         whole = hint("remove", service=service, project=True, inventory=inventory)
         notes.print(f"The Compose project {service} keeps running. To remove it instead: {whole}")

@@ -13,7 +13,7 @@ from freehold import paths
 from freehold.controller import audit, playbooks, secrets
 from freehold.controller.hints import hint
 from freehold.controller.progress import print_columns
-from freehold.controller.vault import Vault
+from freehold.controller.vault import LOCK, Vault
 from freehold.errors import UserError, WrongValueError
 from freehold.locks import locked
 from freehold.operations.platform import converge
@@ -42,7 +42,7 @@ def store(inventory: str, values: Mapping[str, Mapping[str, str]], state: str = 
     Return what `put_back` needs to undo that.
     """
     now = datetime.now(UTC).strftime("%Y-%m-%d %H:%M:%S")
-    with locked(paths.project() / ".state" / "locks" / "vault"):
+    with locked(paths.project() / LOCK):
         vault = Vault(inventory)
         before = vault.values.get(VARIABLE) or {}
         stored = copy.deepcopy(before)
@@ -64,7 +64,7 @@ def put_back(inventory: str, earlier: Mapping[str, Any]) -> None:
     """Give services the secrets that they had before a call of `store`."""
     if not earlier:
         return
-    with locked(paths.project() / ".state" / "locks" / "vault"):
+    with locked(paths.project() / LOCK):
         vault = Vault(inventory)
         stored = {service: one for service, one in {**vault.values[VARIABLE], **earlier}.items() if one}
         vault.change({VARIABLE: stored or None})
@@ -149,7 +149,16 @@ class Named:
         return kept[self.version or max(kept)]
 
     def _check_place(self) -> None:
-        entry = playbooks.service(self.inventory, self.service)
+        found = playbooks.first(self.inventory, "all[0]", "topology_services", "topology_compose_projects")
+        entry = playbooks.pick(found["topology_services"], self.service)
+        is_composed = any(
+            one["name"] == self.service for each in found["topology_compose_projects"].values() for one in each
+        )
+        if is_composed and self.name in (*entry["settings"], *(one.get("variable") for one in entry["files"])):
+            raise UserError(
+                f"{self.service} gets {self.name} from its Compose file, and the next deploy would bring that value "
+                "back. Change it there or in .env, and run `freehold deploy`."
+            )
         for key in ("settings", "secrets", "pre_deploy_secrets"):
             if self.name in entry[key]:
                 raise UserError(f"{self.service} has {self.name} in its `{key}`. Remove it there first.")

@@ -12,7 +12,7 @@ from tests import ROOT
 from tests.static.inventory.conftest import variables
 
 RELEASED = Path(__file__).with_name("released")
-LATER_SECRETS = ("backup_passphrase", "needs_secret", "openbao_secret", "swift_secret")
+LATER_SECRETS = ("backup_passphrase", "needs_secret", "openbao_secret", "swift_secret", "topology_compose_key")
 
 
 @pytest.fixture

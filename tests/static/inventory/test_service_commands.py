@@ -2,6 +2,7 @@
 
 import json
 import os
+import shlex
 import subprocess
 from pathlib import Path
 
@@ -42,7 +43,7 @@ def test_commands_reach_the_service(inventory: Inventory, tmp_path: Path) -> Non
     assert databases.psql(name, "blog") == 0
     sent = (tmp_path / "ssh.log").read_text(encoding="utf-8")
     assert sent.startswith(f"{PREFIX}.")
-    assert "sudo podman exec --interactive -- blog-1 ls 'a b'\n" in sent
+    assert f"sudo podman exec --interactive -- blog-1 {shlex.join(remote.WITH_VARIABLES)} ls 'a b'\n" in sent
     assert f"sudo {remote.JOBS} run blog migrate --all\n" in sent
     assert "sudo podman exec --interactive blog-1 blog check\n" in sent
     assert sent.endswith(" psql --username=blog_owner --dbname=blog --set=ON_ERROR_STOP=1\n")

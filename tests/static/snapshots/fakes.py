@@ -18,7 +18,7 @@ from tests.static.snapshots.cases import RELEASED, Case
 
 SECRETS, ARTIFACTS = specs.secrets(), artifacts.described().values()
 # The first release did not have them.
-LATER_SECRETS = ("backup_passphrase", "needs_secret", "openbao_secret", "swift_secret")
+LATER_SECRETS = ("backup_passphrase", "needs_secret", "openbao_secret", "swift_secret", "topology_compose_key")
 # The tests of refusals cover `preflight`. The others do not depend on what the inventory says.
 LEFT_OUT = ("preflight", "turn")
 # Tasks that use these lookups give another result each time.

@@ -59,6 +59,10 @@ def test_two_deploys_keep_the_data_until_it_is_deleted(site: Site, folder: Path)
 
     printed = freehold("deploy", f"--compose={folder}", "--yes", seconds=SECONDS)
     assert key not in printed + file.read_text("utf-8")
+    for host in site.groups["app"]:
+        assert key not in site.ask(host, "sudo journalctl --no-pager --since=-20min --output=cat")
+        assert "freehold:command.0" in site.ask(host, "systemctl cat svc-guestbook-web@1")
+        assert not site.ask(host, f"sudo find /etc/freehold -type f -perm /044 -exec grep -lF {key} {{}} + || true")
     with people.browser(site) as client:
         first = sign(client, "first")
         assert client.get("/guestbook/variables").text == "{{ 6 * 7 }} $HOME\n" + key

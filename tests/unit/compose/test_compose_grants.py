@@ -284,7 +284,7 @@ def test_the_plan_shows_what_a_service_gets(tmp_path: Path) -> None:
     known = replace(INVENTORY, secrets={"shop-web": {"OLD": "a", "SET": "b"}}, secrets_from_files={"shop-web": ["OLD"]})
     text = report.text(planned(tmp_path, web, "", known))
     assert "needs     bucket shop-web (public), mail on the external server mail, postgres billing\n" in text
-    assert "vault     TOKEN\n  secrets   a of the inventory, b of the inventory, SET from `freehold secrets`" in text
+    assert "variables TOKEN\n  secrets   a of the inventory, b of the inventory, SET from `freehold secrets`" in text
     assert "port 82 of the edge is open to 0.0.0.0/0\n" in text
     assert "variables of your shell: TOKEN.\n" in text
 

@@ -69,7 +69,7 @@ def test_services_that_share_a_volume_get_the_same_host(shop: Shop) -> None:
     assert found["b"]["volumes"] == ["shop-media:/m:ro", "shop-bb:/b"]
 
 
-def test_settings_become_files_and_their_secrets_go_to_the_vault(shop: Shop) -> None:
+def test_settings_become_files(shop: Shop) -> None:
     shop.write(
         {"conf/a.conf": "a", "conf/b/c.bin": b"\xff", "run.sh": "b", "app.ini": "password = hunter2", "key": "c"}
     )
@@ -80,22 +80,19 @@ def test_settings_become_files_and_their_secrets_go_to_the_vault(shop: Shop) -> 
         "secrets: {key: {file: key}, token: {environment: TOKEN}}\n"
         "configs: {motd: {content: d}, filled: {content: 'e $TOKEN'}}",
     )
-    entry, vault = entries(plan)["web"], plan.applications[0].secrets
-    found = {
-        one["path"]: one.get("content") or one.get("base64") or f"<{vault[one['secret']]}>" for one in entry["files"]
-    }
+    entry = entries(plan)["web"]
+    found = {one["path"]: one.get("content") or one["base64"] for one in entry["files"]}
     assert found == {
-        "/etc/app/a.conf": "<password = hunter2>",
+        "/etc/app/a.conf": "password = hunter2",
         "/etc/app/b/c.bin": "/w==",
         "/run.sh": "b",
         "/motd": "d",
-        "/filled": "<e hunter2>",
-        "/run/secrets/key": "<c>",
-        "/run/secrets/other": "<hunter2>",
+        "/filled": "e hunter2",
+        "/run/secrets/key": "c",
+        "/run/secrets/other": "hunter2",
     }
     assert [one["path"] for one in entry["files"] if one["mode"] == "0755"] == ["/run.sh"]
     assert [one["folder"] for one in entry["files"] if "folder" in one] == ["/etc/app"]
-    assert "hunter2" not in str(entry)
 
 
 @pytest.mark.parametrize(
@@ -127,10 +124,10 @@ def test_a_file_outside_the_project_needs_a_grant(shop: Shop, services: str, top
     (shop.folder / "conf/link").symlink_to("../../outside")
     plan = shop.plan(services, top)
     assert printed_grants(plan) == [{"project": "shop", "path": "../outside"}]
-    assert "foreign" not in str([(one.entry, one.secrets) for one in plan.services])
+    assert "foreign" not in str([one.entry for one in plan.services])
     shop.inventory = replace(HOSTS, grants=printed_grants(plan))
     plan = shop.plan(services, top)
-    assert "foreign" in str([entries(plan), plan.applications[0].secrets])
+    assert "foreign" in str(entries(plan))
 
 
 def test_a_mounted_folder_cannot_bring_the_inventory(shop: Shop) -> None:
@@ -147,11 +144,10 @@ def test_a_mounted_folder_cannot_bring_the_inventory(shop: Shop) -> None:
         ("./many:/a:ro", "too large"),
         ("./large:/a:ro", "too large"),
         ("./a.sqlite:/a.sqlite", "Mount the file's folder"),
-        ("./a.p12:/a.p12:ro", "takes only texts"),
     ],
 )
 def test_a_mount_that_cannot_work_stops_the_deploy(shop: Shop, item: str, reason: str) -> None:
-    shop.write({"a.sqlite": "", "a.p12": b"\xff", "large": ""})
+    shop.write({"a.sqlite": "", "large": ""})
     shop.write({f"many/{number}": "" for number in range((MAX_FILES + 1) * ("many" in item))})
     os.truncate(shop.folder / "large", 2**30)
     os.mkfifo(shop.folder / "pipe")

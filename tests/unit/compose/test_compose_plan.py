@@ -58,14 +58,9 @@ def test_keys_are_mapped(tmp_path: Path, web: str, wanted: dict[str, object]) ->
         ("volumes: ['a_b:/a', 'a-b:/b']", "", "same name"),
         ("volumes: [{type: volume, source: a, target: /a, volume: {subpath: b}}]", "", "a folder of its own"),
         ("depends_on: [api]", "", "no service api"),
-        ("environment: ['A={gateway}/$TOKEN']", "", "placeholder and a secret"),
-        ("command: run $TOKEN", "", "has a secret"),
         ("privileged: true", "", "no access"),
         ("volumes: ['a:/a']", "", "Windows drive"),
-        ("command: [run, $TOKEN]", "", "has a secret"),
-        ("entrypoint: run '-p'$TOKEN && b", "", "has a secret"),
-        ("x-freehold: {pre_deploy: run $TOKEN}", "", "has a secret"),
-        pytest.param(f"environment: [KEY={'a' * 40_000}]", "", "at most 32768 bytes", id="long secret"),
+        pytest.param(f"environment: [KEY={'a' * 110_000}]", "", "at most 100000 bytes", id="long value"),
         ("x-freehold: {archive: a}", "", "not archive"),
         ("build: .", "", "Dockerfile does not exist"),
         ("env_file: a.env", "", "a.env does not exist"),
@@ -77,13 +72,6 @@ def test_what_would_break_stops_the_deploy(tmp_path: Path, web: str, others: str
     assert not plan.is_possible
     assert re.search(f"STOP.*{reason}", report.text(plan))
     assert "hunter2" not in report.text(plan)
-
-
-def test_secrets_are_in_neither_the_plan_nor_the_entry(tmp_path: Path) -> None:
-    (tmp_path / "a.env").write_text("A=hunter2", "utf-8")
-    plan = planned(tmp_path, "env_file: a.env, environment: [B=$TOKEN, TOKEN, MY_KEY=hunter2, 'C=http://u:hunter2@x']")
-    assert set(plan.applications[0].secrets) == {"A", "B", "C", "TOKEN", "MY_KEY"}
-    assert "hunter2" not in report.text(plan) + str(plan.applications[0].entry)
 
 
 def test_the_plan_shows_the_egress_that_a_service_gets(tmp_path: Path) -> None:

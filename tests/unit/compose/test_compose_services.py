@@ -72,7 +72,6 @@ def test_keys_are_mapped(shop: Shop, web: str, wanted: dict[str, object]) -> Non
         ("cap_add: [NET_ADMIN]", "NET_ADMIN"),
         ("volumes: ['/proc:/host/proc:ro']", "no access to /proc"),
         ("healthcheck: {test: 'mongosh --eval rs.initiate()'}", "sets up the server"),
-        ("command: run $TOKEN", "has a secret"),
         ("depends_on: [api]", "no service api"),
         ("environment: [DB_HOST=host.docker.internal]", "machine that runs Docker"),
         ("environment: [ERP_HOST=10.0.3.7]", "'10.0.3.7:PORT'"),
@@ -168,31 +167,6 @@ def test_a_database_with_a_host_name_is_reached_if_it_is_public(shop: Shop) -> N
     plan = shop.plan("web: {image: app, environment: {DB_HOST: mysql.example.com, DB_PORT: 3306, BIND_ADDR: 10.0.0.1}}")
     assert entries(plan)["web"]["egress"] == ["names", "public"]
     assert "egress: [names, public, 'ADDRESS:3306']" in said(plan, "note")
-
-
-def test_a_script_with_a_secret_goes_to_the_vault(shop: Shop) -> None:
-    plan = shop.plan("web: {image: app, command: [sh, -ec, 'run -p $TOKEN']}")
-    assert entries(plan)["web"]["command"] == ["sh", "-ec", ". /run/secrets/COMMAND_SCRIPT"]
-    assert plan.applications[0].secrets == {"COMMAND_SCRIPT": "run -p hunter2"}
-    assert "with the secret in it?" in said(shop.plan("web: {image: app, command: run --password=a}"), "question")
-
-
-def test_a_variable_can_have_several_lines(shop: Shop) -> None:
-    plan = shop.plan('web: {image: app, environment: {MOTD: "a\\nb\\n", KEY: "hunter2\\nb"}}')
-    found = {one["variable"]: one.get("content") or one["secret"] for one in entries(plan)["web"]["files"]}
-    assert (found, plan.applications[0].secrets) == ({"MOTD": "a\nb\n", "KEY": "KEY"}, {"KEY": "hunter2\nb"})
-
-
-def test_names_of_variables_that_the_vault_lacks_are_settings(shop: Shop) -> None:
-    shop.write({"a.env": "spring.profiles.active=prod"})
-    entry = shop.entries("web: {image: app, env_file: a.env, environment: ['Logging:Level=Debug', 2FA=on]}")["web"]
-    assert entry["settings"] == {"spring.profiles.active": "prod", "Logging:Level": "Debug", "2FA": "on"}
-
-
-def test_a_secret_can_have_dots_in_its_name(shop: Shop) -> None:
-    plan = shop.plan("web: {image: app, environment: {db.password: hunter2}}")
-    (file,) = entries(plan)["web"]["files"]
-    assert (file["variable"], plan.applications[0].secrets) == ("db.password", {file["secret"]: "hunter2"})
 
 
 def test_long_names_are_shortened_and_stay_apart(shop: Shop) -> None:

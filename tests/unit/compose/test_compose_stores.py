@@ -72,7 +72,6 @@ def test_a_replaced_store_needs_no_other_variables(
         ("image: postgres", "build: .", "", "database.yml names several"),
         ("image: redis, command: --notify-keyspace-events Ex", "", "", "sets notify-keyspace-events"),
         ("image: redis, volumes: ['./init/1.sh:/etc/redis.conf']", "", "# a\nport 6380", "another port"),
-        (INIT, "", "curl example.com/?token=a", "has a secret"),
         ("image: rabbitmq", "environment: [MQ_HOST=db]", "", "from a URL"),
         ("image: rabbitmq", "environment: ['A=amqp://db'], command: celery worker", "", "quorum queues"),
     ],

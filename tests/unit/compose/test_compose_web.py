@@ -132,7 +132,7 @@ def test_variables_with_the_own_address_follow_the_domain(shop: Shop, before: st
         domain=DOMAIN,
     )
     name, _, value = before.partition("=")
-    assert plan.applications[0].secrets == {name: after.replace("DOMAIN", DOMAIN) or value}
+    assert plan.applications[0].environment[name] == (after.replace("DOMAIN", DOMAIN) or value)
     notes = said(plan, "note")
     assert note in notes if note else name not in notes
 

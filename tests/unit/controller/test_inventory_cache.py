@@ -22,6 +22,7 @@ class Project:
         self.folder, self.inventory, self.state = folder, folder / "inventories/shop", folder / ".state/shop"
         shutil.copytree(ROOT / "inventories/example", self.inventory)
         (self.state / "artifacts").mkdir(parents=True)
+        (self.inventory / "group_vars/all/vault.yml").write_text("topology_compose_key: made-up\n", "utf-8")
         self.asked: list[str] = []
         self.deploy(ENTRY)
 

@@ -24,6 +24,8 @@ STORAGE = "/var/lib/containers"
 # Annotations. A container with the strict confinement has no SIZE. It gets a small disk if it has files.
 SIZE, FILES, FOLDER = "freehold.disk_mb", "freehold.files", "freehold.working_dir"
 FILES_MB = 32
+# An item of `files` that is not mounted. It has the words of commands, by the names that units have instead.
+WORDS = "/run/freehold-words.json"
 
 Configuration = dict[str, Any]
 
@@ -152,6 +154,12 @@ def set_variables(container: Configuration, files: list[dict[str, str]]) -> None
     container["process"]["env"] = kept + [f"{name}={value}" for name, value in given.items()]
 
 
+def set_words(container: Configuration, files: list[dict[str, str]]) -> None:
+    """Replace the names in the command by their words, which can have secrets."""
+    words = next((json.loads(base64.b64decode(file["base64"])) for file in files if file["path"] == WORDS), {})
+    container["process"]["args"] = [words.get(word, word) for word in container["process"]["args"]]
+
+
 def prepare(container: Configuration) -> None:
     """Give a container what its annotations ask for."""
     given, root = container["annotations"], prepared_root()
@@ -164,8 +172,9 @@ def prepare(container: Configuration) -> None:
         move_names_to_disk(container, root)
     if FILES in given:
         files = json.loads(Path(given[FILES]).read_bytes())["files"]
-        deliver(container, files, root, "rw" if SIZE in given else "ro")
+        deliver(container, [file for file in files if file["path"] != WORDS], root, "rw" if SIZE in given else "ro")
         set_variables(container, files)
+        set_words(container, files)
 
 
 def main() -> None:

@@ -25,6 +25,7 @@ topology_compose_services:
     - name: blog-web
       image: registry.example.com/blog:5
       port: 2368
+      command: [serve, --token=made-up]
       routes: [{host: blog.example.com}]
       settings: {DATABASE_URL: "postgres://blog:changeme@db/blog"}
       needs:
