@@ -8,9 +8,8 @@ from typing import Any
 
 from freehold.compose import choice, origin, outline
 from freehold.compose.boundary import Boundary
-from freehold.compose.filled import names_in
 from freehold.compose.inventory import Inventory
-from freehold.compose.parser import Parser
+from freehold.compose.parser import ENV_FILES, Parser
 from freehold.compose.references import References
 from freehold.compose.texts import slug
 from freehold.errors import UserError
@@ -37,7 +36,8 @@ def read(places: Sequence[Path], shell: Mapping[str, str], inventory: Inventory)
     main = chosen.files[0] if chosen else choice.main_file(places[0]) or places[0] / choice.NAMES[0]
     source = origin.of(main)
     parser, boundary = Parser(main.parent, shell), Boundary(source.root, inventory)
-    _add_dotenv(main.parent, parser, boundary)
+    start = Path.cwd() if chosen else main.parent
+    _add_dotenv(start, parser, boundary)
     if not chosen:
         chosen = choice.of_folder(main.parent, parser.setting("COMPOSE_FILE"), parser.setting("COMPOSE_PATH_SEPARATOR"))
         # Git may track the first file of COMPOSE_FILE, if there is no main file.
@@ -48,32 +48,32 @@ def read(places: Sequence[Path], shell: Mapping[str, str], inventory: Inventory)
     files = [file for file in chosen.files if chosen.is_named or boundary.allows("files", file)]
     if files and files[0].parent != parser.folder:
         parser.folder = files[0].parent
-        _add_dotenv(parser.folder, parser, boundary)
+        _add_dotenv(start, parser, boundary)
     project = _project(files, main, parser)
     if chosen.add_override(project, inventory) and boundary.allows("files", chosen.files[-1]):
         project = _project(files := chosen.files, main, parser)
     chosen.compare(project, inventory)
+    if listed := shell.get(ENV_FILES):
+        chosen.notes.append(f"It reads {listed} instead of .env, because your shell sets {ENV_FILES}.")
     parser.project = boundary.project = project
     references, content = References(parser, boundary), {}
     for file in () if boundary.has_refused else files:
         references.follow(file, parser.folder)
     if not boundary.has_refused:
         content = parser.config(files)
-        content = references.marks().apply(content)
     return Document(project, content, chosen, source, parser, boundary)
 
 
-def _add_dotenv(folder: Path, parser: Parser, boundary: Boundary) -> None:
-    if (file := folder / ".env").is_file() and boundary.allows(".env", file):
-        parser.add_dotenv(file)
+def _add_dotenv(start: Path, parser: Parser, boundary: Boundary) -> None:
+    parser.add_dotenv([file for file in parser.files_of_variables(start) if boundary.allows(".env", file)])
 
 
 def _project(files: Sequence[Path], main: Path, parser: Parser) -> str:
     """Return the name of the project. Compose would drop its dots and spaces, and name it after any folder."""
-    documents = [one for file in files for one in outline.read(file).documents]
+    documents = [one for file in files for one in parser.written(file)]
     written = [name for one in documents for name in outline.texts(outline.below([one], "name"))[:1]]
     if not (name := parser.setting(PROJECT)) and written:
-        parser.named.update(names_in(written[-1]))
+        parser.named.update(outline.names_in(written[-1]))
         # Compose always sets this variable, so the text gets one that is not set.
         (name,) = parser.fill([written[-1].replace(PROJECT, f"{PROJECT}_")])
         parser.unset.discard(f"{PROJECT}_")

@@ -1,92 +1,62 @@
-"""A Compose file as it is written, for what Compose's output no longer shows: references and variables."""
+"""What a Compose file has before its variables are filled in, and before the files that it names are opened."""
 
 import re
-from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
-from pathlib import Path
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any
 
-import yaml
-from yaml.composer import Composer
-
-from freehold.compose.filled import PAIRS, names_in
-from freehold.compose.texts import read_text
-from freehold.errors import UserError
-
-# With another tag, such as !!binary, Compose could see a key or a path that this module does not.
-TAGS = re.compile(r"!reset|!override|tag:yaml\.org,2002:(str|int|float|bool|null|timestamp|seq|map|merge|value)")
+# The keys that have variables, as a mapping or as a list of NAME=value.
+PAIRS = ("environment", "args", "settings")
+# YAML has more line breaks than other texts.
+_LINE = re.compile("[^\n\r\x85\u2028\u2029]*(?:\r\n|[\n\r\x85\u2028\u2029]|\\Z)")
+_MARKER = re.compile(r"(---|\.\.\.)(?=[ \t\n\r\x85\u2028\u2029]|\Z)")
+_VERSION = re.compile(r"\A((?:[ \t]*(?:#[^\n\r\x85\u2028\u2029]*)?\r?\n)*+)%YAML ")
 
 
-@dataclass(frozen=True)
-class Outline:
-    """The YAML documents of a file, its texts with variables and their keys, and the variables given only by name."""
+def as_extensions(text: str) -> str:
+    """Return a Compose file with each document of a text below a key x-NUMBER, in which Compose follows nothing.
 
-    documents: list[yaml.Node]
-    templates: list[tuple[str, str]]
-    bare: set[str]
-
-
-class _Loader(yaml.CSafeLoader, Composer):
-    """Accepts a tab before a comment, and an anchor that is defined again, as Compose does."""
-
-    def compose_node(self, parent: yaml.Node | None, index: yaml.Node | int | None) -> yaml.Node:
-        if isinstance(event := self.peek_event(), yaml.ScalarEvent | yaml.CollectionStartEvent) and event.anchor:
-            self.anchors.pop(event.anchor, None)
-        return super().compose_node(parent, index)
-
-    def documents(self) -> Iterator[yaml.Node]:
-        self.anchors = {}
-        while Composer.check_node(self):
-            yield from filter(None, [Composer.get_node(self)])
+    Each line of the text moves down by one.
+    """
+    lines = ["x-0:\n"]
+    for line in filter(None, _LINE.findall(_VERSION.sub(r"\1#", text))):
+        lines.append(f"x-{len(lines)}:{line[3:]}" if _MARKER.match(line) else f" {line}")
+    return "".join(lines)
 
 
-def read(file: Path) -> Outline:
-    """Return the outline of a file."""
-    try:
-        outline = Outline(list(_Loader(read_text(file, is_yaml=True)).documents()), [], set())
-    except (yaml.YAMLError, RecursionError) as error:
-        # The error's own text quotes the line, which may have a password.
-        line = f", line {mark.line + 1}" if (mark := getattr(error, "problem_mark", None)) else ""
-        raise UserError(f"{file}{line}: invalid YAML. Check the indentation, quotes and anchors.") from None
-    # Each node with its key, and whether it is the name of a variable without a value.
-    waiting, seen = [(node, "", False) for node in outline.documents], set()
-    while waiting:
-        node, key, is_name = item = waiting.pop()
-        if item in seen:
-            continue
-        seen.add(item)
-        if not TAGS.fullmatch(node.tag):
-            raise UserError(f"{file}, line {node.start_mark.line + 1}: remove the tag. Only !reset and !override work.")
-        if isinstance(node, yaml.SequenceNode):
-            waiting += [(child, key, key in PAIRS) for child in node.value]
-        elif isinstance(node, yaml.MappingNode):
-            for name, child in node.value:
-                is_bare = key in PAIRS and child.tag.endswith(":null")
-                below_key = name.value if isinstance(name.value, str) and name.value != "<<" else key
-                waiting += [(name, "", is_bare), (child, below_key, False)]
-        elif key and names_in(node.value):
-            outline.templates.append((key, node.value))
-        elif is_name and "=" not in node.value:
-            outline.bare.add(node.value)
-    return outline
+def documents(printed: Mapping[str, Any]) -> list[Any]:
+    """Return the documents in what Compose has made of `as_extensions`."""
+    keys = sorted((key for key in printed if key.startswith("x-")), key=lambda key: int(key.removeprefix("x-")))
+    return [printed[key] for key in keys if printed[key]]
 
 
-def items(nodes: Iterable[yaml.Node]) -> list[yaml.Node]:
-    """Return the items of lists, and the other nodes themselves."""
-    return [item for node in nodes for item in (node.value if isinstance(node, yaml.SequenceNode) else [node])]
+def names_in(text: str) -> list[str]:
+    """Return the variables that a text names."""
+    return [name for name in re.findall(r"\$\$|\$\{?([A-Za-z_]\w*)", text, re.ASCII) if name]
 
 
-def below(nodes: Iterable[yaml.Node], key: str | None = None) -> list[yaml.Node]:
-    """Return the values of a key, or of all keys. A mapping's own come before those that it merges with `<<`."""
-    mappings, found = list(dict.fromkeys(nodes)), []
-    for node in mappings:
-        for name, child in node.value if isinstance(node, yaml.MappingNode) else ():
-            if name.value == "<<":
-                mappings += [one for one in items([child]) if one not in mappings]
-            if key in (None, name.value):
-                found.append(child)
-    return found
+def variables(value: object, key: str = "") -> Iterator[str]:
+    """Yield the variables that a part of a file reads, also those that it gives only by their names."""
+    if isinstance(value, dict):
+        for name, item in value.items():
+            yield from [name] if key in PAIRS and item is None else variables(item, name)
+    elif isinstance(value, list):
+        for item in value:
+            is_bare = key in PAIRS and isinstance(item, str) and not re.search("[=$]", item)
+            yield from [item] if is_bare else variables(item)
+    elif isinstance(value, str):
+        yield from names_in(value)
 
 
-def texts(nodes: Iterable[yaml.Node]) -> list[str]:
-    """Return the texts among nodes and the items of their lists."""
-    return [one.value for one in items(nodes) if isinstance(one, yaml.ScalarNode) and not one.tag.endswith(":null")]
+def items(values: Iterable[Any]) -> list[Any]:
+    """Return the items of lists, and the other values themselves."""
+    return [item for value in values for item in (value if isinstance(value, list) else [value])]
+
+
+def below(values: Iterable[Any], key: str | None = None) -> list[Any]:
+    """Return the values of a key, or of all keys."""
+    return [item for one in values if isinstance(one, dict) for name, item in one.items() if key in (None, name)]
+
+
+def texts(values: Iterable[Any]) -> list[str]:
+    """Return the texts among values and the items of their lists."""
+    return [one for one in items(values) if isinstance(one, str)]

@@ -7,20 +7,23 @@ import subprocess
 import sys
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
 import yaml
 
-from freehold.compose import program
-from freehold.compose.filled import names_in
+from freehold.compose import outline, program
+from freehold.compose.outline import names_in
 from freehold.compose.texts import MAX_BYTES, read_text
 from freehold.errors import UserError
 from freehold.model.forms import visible
 
 # Forty lines of `A=$A$A` would take a terabyte.
-LIMITS = {resource.RLIMIT_DATA: 2**29, resource.RLIMIT_CPU: 30}
+MAX_MEMORY, MAX_CPU_SECONDS = 2**29, 30
+# For the YAML of one file, whose aliases can expand without end. It gets a second more for each BYTES_A_SECOND.
+MIN_CPU_SECONDS, BYTES_A_SECOND = 4, 2**13
 TOO_LARGE = "The Compose files are too large with their aliases and variables. The limit is 1 MiB."
 # Compose also takes its settings from .env, unless its environment has them.
 SETTINGS = {
@@ -28,7 +31,7 @@ SETTINGS = {
     "COMPOSE_EXPERIMENTAL_OCI_REMOTE": "false",
     "COMPOSE_ANSI": "never",
     "COMPOSE_PROGRESS": "plain",
-    "GOMAXPROCS": "2",  # the stack of each thread counts for LIMITS
+    "GOMAXPROCS": "2",  # the stack of each thread counts for MAX_MEMORY
 }
 # These messages quote the file, which may have a password.
 QUOTING = {
@@ -38,12 +41,24 @@ QUOTING = {
     ),
     r"failed to read (.*?): (?!required variable)": r"\1: write NAME=value, and close each quote.",
 }
+YAML_ADVICE = "Check the indentation, quotes and anchors."
+YAML_ERRORS = {
+    "already defined": "The key is already defined.",
+    "cycle detected": "Its aliases form a cycle.",
+    "excessive aliasing": TOO_LARGE,
+    "non-string key": "Put each key in quotes that looks like a number or a truth value.",
+}
 # Shorter values would also replace parts of words.
 MIN_HIDDEN = 4
-AS_WRITTEN = "--no-interpolate"
+ENV_FILES = "COMPOSE_ENV_FILES"
+AS_WRITTEN = ("--no-env-resolution", "--no-interpolate", "--no-path-resolution")
 
 # The files of variables of each `include` on the way to a file.
 Scope = tuple[tuple[Path, ...], ...]
+
+
+class _RefusedError(UserError):
+    """Compose has refused the files."""
 
 
 @dataclass
@@ -57,14 +72,24 @@ class Parser:
     named: set[str] = field(default_factory=set)
     unset: set[str] = field(default_factory=set)
     _resolved: dict[str, dict[str, str]] = field(default_factory=dict)
+    _written: dict[str, list[Any]] = field(default_factory=dict)
 
     def setting(self, name: str) -> str:
         """Return a variable such as COMPOSE_FILE from the shell, or else from .env."""
         return next((one[name] for one in (self.shell, *self.dotenv.values()) if name in one), "")
 
-    def add_dotenv(self, file: Path) -> None:
-        """Use the variables of a .env, unless an earlier one has them."""
-        self.dotenv[file] = Parser(self.folder, self.shell, named=self.named).resolve({}, [(file, "")])
+    def files_of_variables(self, start: Path) -> list[Path]:
+        """Return those of COMPOSE_ENV_FILES, whose paths begin at `start`, or else .env. The last one counts most."""
+        if listed := self.shell.get(ENV_FILES):
+            return [Path(os.path.normpath(start / name)) for name in listed.split(",") if name]
+        is_off = self.shell.get("COMPOSE_DISABLE_ENV_FILE", "").lower() in ("1", "t", "true")
+        return [file] if (file := self.folder / ".env").is_file() and not is_off else []
+
+    def add_dotenv(self, files: Sequence[Path]) -> None:
+        """Use the variables of these files, unless an earlier call gave them."""
+        if new := [file for file in files if file not in self.dotenv]:
+            values = Parser(self.folder, self.shell, named=self.named).resolve({}, [(file, "") for file in new])
+            self.dotenv |= dict.fromkeys(reversed(new), values)
 
     def note_names(self, file: Path) -> None:
         """Remember the variables that a file of variables reads."""
@@ -79,7 +104,21 @@ class Parser:
     def templates(self, files: Sequence[Path]) -> dict[str, Any]:
         """Return the merged files with their variables as they are written, so that none of them needs a value."""
         with TemporaryDirectory() as temporary:
-            return self._run(files, Path(temporary), "--no-env-resolution", AS_WRITTEN, "--no-path-resolution")
+            return self._run(files, Path(temporary), *AS_WRITTEN)
+
+    def written(self, file: Path) -> list[Any]:
+        """Return the YAML documents of one file with their aliases expanded. Compose opens no file that they name."""
+        if (text := read_text(file, is_yaml=True)) not in self._written:
+            seconds = min(MIN_CPU_SECONDS + len(text) // BYTES_A_SECOND, MAX_CPU_SECONDS)
+            with TemporaryDirectory() as temporary:
+                copy = Path(temporary, "compose.yaml")
+                copy.write_bytes(outline.as_extensions(text).encode())
+                try:
+                    printed = Parser(copy.parent, {})._run([copy], copy.parent, *AS_WRITTEN, seconds=seconds)
+                except _RefusedError as error:
+                    raise _invalid(file, str(error).replace(str(copy), "")) from None
+            self._written[text] = outline.documents(printed)
+        return self._written[text]
 
     def fill(self, texts: Sequence[str], scope: Scope = ()) -> list[str]:
         """Return texts with their variables replaced."""
@@ -112,7 +151,7 @@ class Parser:
                 file.write_text(yaml.safe_dump(content, default_style='"', width=MAX_BYTES), encoding="utf-8")
             return dict(self._run(files[:1], Path(temporary))["services"]["one"])
 
-    def _run(self, files: Sequence[Path], empty: Path, *options: str) -> dict[str, Any]:
+    def _run(self, files: Sequence[Path], empty: Path, *options: str, seconds: int = MAX_CPU_SECONDS) -> dict[str, Any]:
         command = [
             *(str(program.path()), f"--project-name={self.project}", "--profile=*"),
             *(f"--env-file={file}" for file in [*reversed(self.dotenv)] or [Path(os.devnull)]),
@@ -122,17 +161,20 @@ class Parser:
         ]
         shell = {name: value for name, value in self.shell.items() if name in self.named}
         env = {"HOME": str(Path.home()), **shell, **SETTINGS, "DOCKER_CONFIG": str(empty)}
-        limit = _limit if sys.platform == "linux" else None
+        limit = partial(_limit, seconds)
         done = subprocess.run(command, capture_output=True, check=False, cwd=self.folder, env=env, preexec_fn=limit)
         messages = done.stderr.decode(errors="replace")
         if done.returncode < 0 or len(done.stdout) > MAX_BYTES or re.search("(?m)^(fatal error|runtime)", messages):
             raise UserError(TOO_LARGE)
         if done.returncode:
-            raise UserError(self._explain(messages, shell))
+            raise _RefusedError(self._explain(messages, shell))
         self.unset.update(re.findall(r'The \\"(\w+)\\" variable is not set', messages))
         # Compose doubles each dollar, so that its output is a Compose file again.
-        printed = done.stdout if AS_WRITTEN in options else done.stdout.replace(b"$$", b"$")
-        return dict(_value(yaml.compose(printed, yaml.CSafeLoader), ""))
+        printed = done.stdout if options == AS_WRITTEN else done.stdout.replace(b"$$", b"$")
+        try:
+            return dict(_value(yaml.compose(printed, yaml.CSafeLoader), ""))
+        except RecursionError:
+            raise UserError(TOO_LARGE) from None
 
     def _explain(self, messages: str, shell: Mapping[str, str]) -> str:
         """Return Compose's error without the lines of files and the values of variables."""
@@ -147,8 +189,17 @@ class Parser:
         return f"Docker Compose refuses the files: {visible(' '.join(text.split()))}"
 
 
-def _limit() -> None:
-    for kind, wanted in LIMITS.items():
+def _invalid(file: Path, message: str) -> UserError:
+    """Return the error for what Compose reports about `outline.as_extensions`. Its message can quote a password."""
+    lines = re.findall(r"(?: at L|line )(\d+)", message.partition("already defined")[0])
+    line = int(lines[-1]) - 1 if lines else 0
+    advice = next((text for start, text in YAML_ERRORS.items() if start in message), YAML_ADVICE)
+    return UserError(visible(f"{file}{f', line {line}' * (line > 0)}: invalid YAML. {advice}"))
+
+
+def _limit(seconds: int) -> None:
+    limits = {resource.RLIMIT_CPU: seconds} | ({resource.RLIMIT_DATA: MAX_MEMORY} if sys.platform == "linux" else {})
+    for kind, wanted in limits.items():
         if not 0 <= resource.getrlimit(kind)[1] < wanted:
             resource.setrlimit(kind, (wanted, wanted))
 
@@ -162,5 +213,7 @@ def _value(node: yaml.Node | None, place: str) -> Any:  # noqa: ANN401
     if isinstance(node, yaml.SequenceNode):
         return [_value(child, place) for child in node.value]
     if "\0" in node.value or node.tag.endswith(":binary"):
-        raise UserError(visible(f"{place[1:]} must be a text in UTF-8 without a null character."))
+        raise UserError(
+            visible(f"{re.sub(r'^[.](x-[0-9]+[.])?', '', place)} must be a text in UTF-8 without a null character.")
+        )
     return node.value

@@ -9,11 +9,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-import yaml
-
 from freehold.compose import outline
 from freehold.compose.boundary import Boundary
-from freehold.compose.filled import Marks, names_in
 from freehold.compose.outline import below, items, texts
 from freehold.compose.parser import Parser, Scope
 from freehold.errors import UserError
@@ -21,7 +18,7 @@ from freehold.model.forms import visible
 
 MAX_FILES = 200
 INCLUDE = ("path", "project_directory", "env_file")
-NUMBER = re.compile(r"(?i)[-+]?[0-9][0-9a-fox_]*")
+NO_TEXT = re.compile(r"-?[0-9][0-9.e+-]*|true|false")
 # Remote files, and what Compose could take for a home folder.
 ELSEWHERE = re.compile(r"(^|/)~|\0|://|^[\w.-]+@[\w.-]+:|^github\.com/")
 
@@ -32,8 +29,6 @@ class References:
 
     parser: Parser
     boundary: Boundary
-    _templates: dict[Scope, list[tuple[str, str]]] = field(default_factory=dict)
-    _bare: set[str] = field(default_factory=set)
     _seen: set[tuple[Path, Path, Scope, bool]] = field(default_factory=set)
 
     def follow(self, file: Path, folder: Path, scope: Scope = (), parents: tuple[Path, ...] | None = ()) -> None:
@@ -45,13 +40,11 @@ class References:
         self._seen.add(visit)
         if len(self._seen) > MAX_FILES:
             raise UserError(f"The project has too many Compose files. The limit is {MAX_FILES}.")
-        found = outline.read(file)
-        self._templates.setdefault(scope, []).extend(found.templates)
-        self._bare |= found.bare
-        self.parser.named.update(found.bare, *(names_in(text) for _, text in found.templates))
-        for one in items(below(found.documents, "include")) if parents is not None else ():
+        documents = self.parser.written(file)
+        self.parser.named.update(outline.variables(documents))
+        for one in items(below(documents, "include")) if parents is not None else ():
             self._include(one, folder, scope, (*(parents or ()), file))
-        services = below(below(found.documents, "services"))
+        services = below(below(documents, "services"))
         for path in self._paths("extends", below(below(services, "extends"), "file"), folder, scope):
             if self.boundary.allows("extends", path) and path.exists():
                 self.follow(path, path.parent, scope, None)
@@ -59,9 +52,9 @@ class References:
             if self.boundary.allows("label_file", path) and path.exists():
                 self.parser.note_names(path)
 
-    def _include(self, node: yaml.Node, folder: Path, scope: Scope, parents: tuple[Path, ...]) -> None:
+    def _include(self, node: object, folder: Path, scope: Scope, parents: tuple[Path, ...]) -> None:
         if not _is_plain(node):
-            raise UserError(visible(f"{parents[-1]}: an `include` must have only texts, without tags and `<<`."))
+            raise UserError(visible(f"{parents[-1]}: an `include` must have only texts, and no numbers."))
         files, chosen, variables = (
             self._paths("include", below([node], key) or [node] * (key == "path"), folder, scope) for key in INCLUDE
         )
@@ -83,7 +76,7 @@ class References:
             for file in files:
                 self.follow(file, own, (*scope, tuple(read)) if read else scope, parents)
 
-    def _paths(self, key: str, nodes: Sequence[yaml.Node], folder: Path, scope: Scope) -> list[Path]:
+    def _paths(self, key: str, nodes: Sequence[object], folder: Path, scope: Scope) -> list[Path]:
         paths = []
         for text in self.parser.fill(texts(nodes), scope):
             if ELSEWHERE.search(text) or (key == "include" and not text):
@@ -97,20 +90,7 @@ class References:
             paths.append(path)
         return paths
 
-    def marks(self) -> Marks:
-        """Return what the texts with variables became."""
-        marks = Marks(bare=self._bare)
-        for scope, templates in self._templates.items():
-            filled = self.parser.fill([text for _, text in templates], scope)
-            for (key, template), text in zip(templates, filled, strict=True):
-                marks.add(key, template, text)
-        return marks
 
-
-def _is_plain(include: yaml.Node) -> bool:
-    """Return whether Compose sees the same paths. It drops one with !reset, and turns `0o10` into the folder 8."""
-    values = below([include])
-    return not below([include], "<<") and all(
-        one.tag.endswith((":str", ":seq", ":map")) and not NUMBER.fullmatch("".join(texts([one])[:1]))
-        for one in (include, *values, *items(values))
-    )
+def _is_plain(include: object) -> bool:
+    """Return whether it has only texts. Compose makes paths of other values in its own way."""
+    return all(isinstance(one, str) and not NO_TEXT.fullmatch(one) for one in items(below([include]) or [include]))

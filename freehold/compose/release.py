@@ -10,9 +10,9 @@ from freehold.compose import choice, images, sources
 from freehold.compose.boundary import Boundary
 from freehold.compose.document import PROJECT, Document
 from freehold.compose.fields import Fields
-from freehold.compose.filled import names_in
 from freehold.compose.inventory import Inventory
 from freehold.compose.origin import Origin
+from freehold.compose.outline import names_in
 from freehold.compose.parser import Parser
 from freehold.compose.service import Service, Source
 from freehold.controller.progress import notes, phase
@@ -85,8 +85,7 @@ def _sources(rights: Rights, folder: Path) -> dict[str, Source]:
     """Return where each image comes from. Only the variables of those keys need a value, so .env can be missing."""
     note = rights.sources
     chosen, parser = choice.named([folder / name for name in note["files"]]), Parser(folder, os.environ, rights.project)
-    if (dotenv := folder / ".env").is_file():
-        parser.add_dotenv(dotenv)
+    parser.add_dotenv(parser.files_of_variables(folder))
     written = Fields(parser.templates(chosen.files), "").below("services")
     keys = {one["key"]: name for name, one in note["services"].items() if not one["is_kept"]}
     if gone := keys.keys() - written.values.keys():

@@ -1,28 +1,29 @@
 """What a deploy notes on the hosts, so that a CI job can build the same images and see what else has changed.
 
-The checksums are of the files as they are written. So they depend neither on .env nor on the version of Compose.
+The checksums are of the files as they are written. So they do not depend on .env.
 """
 
 import hashlib
 import json
 import os
+import re
 from collections.abc import Iterable, Mapping
-from functools import cache
 from pathlib import Path
 from typing import Any
 
-import yaml
-
-from freehold.compose import origin, outline
+from freehold.compose import origin
 from freehold.compose.document import Document
+from freehold.compose.parser import Parser
 from freehold.compose.plan import Plan
 from freehold.compose.service import Declared
+from freehold.compose.texts import read_text
 from freehold.errors import UserError
 
 # freehold_agent/keys/wishes.py reads the note under this name, after that of the project.
 SUFFIX = "/sources"
 # The keys of a service that decide its image, or that a deploy ignores.
 OF_THE_IMAGE = ("build", "image", "platform", "pull_policy", "develop")
+TAGGED = re.compile(r"(?m)^[^#\n]*!(?:reset|override)\b")
 REFERENCES, MOUNTED = ("include", "extends"), ("volumes", "configs", "secrets", "env_file")
 
 
@@ -30,39 +31,37 @@ def _digest(content: bytes) -> str:
     return hashlib.sha256(content).hexdigest()[:16]
 
 
-def _pairs(node: yaml.Node) -> dict[str, yaml.Node]:
-    """Return the keys of a mapping, with those that it merges."""
-    found: dict[str, yaml.Node] = {}
-    for mapping in outline.items([node, *outline.below([node], "<<")]):
-        for name, child in mapping.value if isinstance(mapping, yaml.MappingNode) else ():
-            found.setdefault(str(name.value), child)
-    found.pop("<<", None)
-    return found
+def _checksum(value: object) -> str:
+    """Return the checksum of a value. Hosts have these from earlier deploys, so their form must stay."""
+    if isinstance(value, dict):
+        content: object = sorted((name, _checksum(item)) for name, item in value.items())
+    else:
+        content = list(map(_checksum, value)) if isinstance(value, list) else value or ""
+    return _digest(ascii([False, value is None, content]).encode())
 
 
-def _parts(file: Path) -> dict[str, str]:
+def _parts(file: Path, parser: Parser) -> dict[str, str]:
     """Return a checksum for each key of each service, and for the other keys at the top. Comments do not count."""
-
-    @cache  # aliases can make a small file huge
-    def digest(node: yaml.Node) -> str:
-        if isinstance(node, yaml.MappingNode):
-            content: object = sorted((name, digest(child)) for name, child in _pairs(node).items())
-        else:
-            content = list(map(digest, node.value)) if isinstance(node, yaml.SequenceNode) else node.value
-        return _digest(ascii([node.tag.startswith("!") and node.tag, node.tag.endswith(":null"), content]).encode())
-
     found: dict[str, str] = {}
-    for document in outline.read(file).documents:
-        top = _pairs(document)
+    for top in map(_mapping, parser.written(file)):
         # Other extensions count where an alias uses them.
-        nodes = {
+        values = {
             key: top[key] for key in top if key == "x-freehold" or not key.startswith(("x-", "services", "version"))
         }
-        for name, service in _pairs(top["services"]).items() if "services" in top else ():
+        for name, service in _mapping(top.get("services")).items():
             found[f"services.{name}"] = ""
-            nodes |= {f"services.{name}.{key}": one for key, one in _pairs(service).items() if key not in OF_THE_IMAGE}
-        found |= {place: found.get(place, "") + digest(node) for place, node in nodes.items()}
+            values |= {
+                f"services.{name}.{key}": one for key, one in _mapping(service).items() if key not in OF_THE_IMAGE
+            }
+        found |= {place: found.get(place, "") + _checksum(value) for place, value in values.items()}
+    # Compose does not print these tags.
+    if tagged := TAGGED.findall(read_text(file, is_yaml=True)):
+        found["!reset or !override"] = _checksum(tagged)
     return found
+
+
+def _mapping(value: object) -> dict[str, Any]:
+    return value if isinstance(value, dict) else {}
 
 
 def declared(found: Declared | None) -> list[str]:
@@ -83,7 +82,7 @@ def written(plan: Plan, document: Document) -> dict[str, Any]:
     copied = _named(origin.tracked(document.origin.root, mounted), folder)
     return {
         "files": plan.files,
-        "parts": {name: _parts(file) for name, file in composed.items()},
+        "parts": {name: _parts(file, parser) for name, file in composed.items()},
         "copied": {name: _digest(file.read_bytes()) for name, file in copied.items()},
         "variables": sorted(filter(parser.setting, parser.named)),
     }
@@ -120,7 +119,7 @@ def changes(note: Mapping[str, Any], folder: Path) -> list[str]:
         )
     found = []
     for name, before in note["parts"].items():
-        now = _parts(folder / name) if (folder / name).is_file() else {}
+        now = _parts(folder / name, Parser(folder, {})) if (folder / name).is_file() else {}
         places = sorted(place for place in {*before, *now} if before.get(place) != now.get(place))
         # For a service that was added or removed, its keys are no news.
         found += [f"{name}: {place}" for place in places if place.rpartition(".")[0] not in places]

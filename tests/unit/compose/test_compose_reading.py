@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from freehold.compose import document, record, report
+from freehold.compose import document, record, report, settings
 from freehold.compose.inventory import Inventory
 from freehold.compose.plan import Plan, make
 from freehold.errors import UserError
@@ -33,17 +33,15 @@ def planned(folder: Path, files: Files, *names: str, inventory: Inventory = HOST
 
 
 def variables(plan: Plan) -> dict[str, str]:
-    """Return the settings and secrets of the service web."""
+    """Return the variables of the service web."""
     assert plan.is_possible, report.text(plan)
     web = next(one for one in plan.applications if one.key == "web")
-    return dict(web.entry.get("settings", {})) | web.secrets
+    return settings.variables(web.entry)
 
 
 def released(plan: Plan) -> Inventory:
     """Return the inventory after a deploy by 0.1.0, which recorded no files."""
-    secrets = {one.name: one.secrets for one in plan.applications}
-    names = {name: list(found) for name, found in secrets.items()}
-    return replace(deployed(plan, HOSTS), owners={}, secrets=secrets, secrets_from_files=names)
+    return replace(deployed(plan, HOSTS), owners={})
 
 
 @pytest.mark.parametrize(
@@ -78,7 +76,6 @@ def test_extends_and_include_with_their_own_folders_and_variables(tmp_path: Path
     }
     plan = planned(tmp_path, files)
     assert variables(plan) == {"A": "top", "B": "part", "C": "file", "D": "plain"}
-    assert set(plan.applications[0].secrets) == {"A", "B", "C"}
     assert plan.applications[0].source.context == tmp_path / "base"
 
 
@@ -130,7 +127,7 @@ def test_other_spellings(tmp_path: Path, encoding: str, end: str) -> None:
     others = {".env": "B=ö\n", "a": "C=ü\nT\n"}
     files = {name: one.replace("\n", end).encode(encoding.replace("16", "8")) for name, one in others.items()}
     plan = planned(tmp_path, files | {"compose.yaml": text.replace("\n", end).encode(encoding)}, S="s", T="t")
-    assert variables(plan) == plan.applications[0].secrets == {"A": "äö", "C": "ü", "S": "s", "T": "t"}
+    assert variables(plan) == {"A": "äö", "C": "ü", "S": "s", "T": "t"}
 
 
 @pytest.mark.parametrize(
@@ -139,7 +136,7 @@ def test_other_spellings(tmp_path: Path, encoding: str, end: str) -> None:
         ("compose.yaml", "", "empty compose file"),
         ("compose.yaml", "a: hunter2: b", "line 1: invalid YAML"),
         ("compose.yaml", "a: hunter2ä".encode("latin-1"), "UTF-8"),
-        ("compose.yaml", "name: a\nname: b", "already defined"),
+        ("compose.yaml", "name: a\nname: b", "line 2: .*already defined"),
         ("compose.yaml", f"{WEB}    enviroment: [A=hunter2]", "services.web .*'enviroment' not allowed"),
         ("compose.yaml", f"{WEB}    user: hunter2${{", "services.web.user: write a variable as"),
         ("compose.yaml", f"{WEB}    user: ${{A:?}}", "variable A is missing"),
@@ -148,8 +145,10 @@ def test_other_spellings(tmp_path: Path, encoding: str, end: str) -> None:
         ("compose.yaml", "x-a: &a [*a]", "cycle"),
         ("compose.yaml", "include: [compose.yaml]", "cycle"),
         ("compose.yaml", "include: [missing.yaml]", "missing.yaml"),
-        ("compose.yaml", "!!binary aW5jbHVkZQ==: [a.yaml]", "line 1: remove the tag"),
-        ("compose.yaml", "include: [{path: a, project_directory: !reset b}]", "only texts"),
+        ("compose.yaml", "!!binary aW5jbHVkZQ==: [a.yaml]", "a.yaml does not exist"),
+        ("compose.yaml", "a: b\nc: *hunter2", "line 2: invalid YAML"),
+        ("compose.yaml", "a: !!int hunter2", "invalid YAML"),
+        pytest.param("compose.yaml", f"x-a: {'[' * 5000}{']' * 5000}", "too large", id="depth"),
         ("compose.yaml", "include: [{path: a, project_directory: 0o10}]", "only texts"),
         ("compose.yaml", "include: [./~/a.yaml]", "without `~`"),
         pytest.param("compose.yaml", BOMB, "too large|excessive", id="aliases"),
@@ -187,6 +186,11 @@ def test_compose_gets_only_the_variables_of_the_shell_that_the_plan_lists(tmp_pa
         {"compose.yaml": "include: ['${A:-../outside}']"},
         {"compose.yaml": "include: [link]"},
         {"compose.yaml": "x-a: &a {include: [../outside]}\n<<: *a"},
+        {"compose.yaml": "!!binary aW5jbHVkZQ==: [../outside]"},
+        {"compose.yaml": "x-a: &a.b [../outside]\n--- {include: *a.b}"},
+        {"compose.yaml": "include: [{path: part/a.yaml, env_file: ../outside, project_directory: !reset b}]"},
+        {"compose.yaml": "x-a: b\rinclude: [../outside]"},
+        {"compose.yaml": "x-a: b\u2028include: [../outside]"},
         {"compose.yaml": "services: {}\n---\ninclude: [../outside]"},
         {"compose.yaml": "services: {web: {extends: {file: ../outside, service: a}}}"},
         {
