@@ -58,4 +58,4 @@ def services(inventory: str) -> list[str]:
     context = click.get_current_context(silent=True)
     if not (link := context and context.meta.get(LINK)):
         return []
-    return [entry["name"] for entry in record.read(record.file_of(inventory)).get(link.application, [])]
+    return [entry["name"] for entry in record.written(record.file_of(inventory)).get(link.application, [])]

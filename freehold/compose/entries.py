@@ -41,7 +41,6 @@ def fill(project: Project) -> None:
         one.entry |= {"name": one.name, "deploy_on_change": True, "confinement": "standard", "memory_mb": 0, "cpus": 0}
         one.entry |= program_keys.commands_and_limits(one) | keys.of_container(one) | ports.keys(one)
         keys.report(one)
-        settings.hide_scripts(one)
     jobs.find(project, {one.service for one in proxied})
     volumes.fill(project)
     web.fill(project, proxied)
@@ -56,7 +55,7 @@ def _complete(service: Service, project: Project) -> None:
         "aliases": {store.kind: store.service.hosts for store in used if store.kind != "rabbitmq"},
         "calls": calls.of(service, project),
         "after": jobs.after(service, project),
-        "settings": settings.split(service),
+        "settings": settings.split(service, project.inventory),
     }
     service.entry |= {key: value for key, value in optional.items() if value}
     service.entry["egress"] = egress.of(service, project.services)

@@ -10,13 +10,16 @@ from pathlib import Path
 
 from freehold.compose.build_context import files_of_variables
 from freehold.compose.service import Declared, Service, Source
-from freehold.compose.settings import SECRET_NAME, SECRET_VALUE
 from freehold.controller import engine
 from freehold.controller.progress import CommandError, Phase
 from freehold.errors import UserError
 from freehold.operations.deploys.publishing import Published, Target
 from freehold.service_data import image_names
 
+SECRET_NAME = re.compile(
+    r"PASS|_PWD?\b|SECRET|TOKEN|KEY|SALT|PEPPER|CREDENTIAL|PRIVATE|DSN|WEBHOOK|AUTH\b", re.IGNORECASE
+)
+SECRET_VALUE = re.compile(r"://[^/\s$]+@|(password|pwd|secret|token|key)=[^\s$]", re.IGNORECASE)
 # Podman gets a build argument with a secret in its own environment. With a name such as PATH or LD_PRELOAD, the file
 # would choose a program that runs on the controller.
 ADDRESS_NAME = re.compile(r"(UR[LI]S?|PROXY|REGISTRY|REPO|REPOSITORY|INDEX|MIRROR)\Z", re.IGNORECASE)

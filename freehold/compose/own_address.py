@@ -5,7 +5,6 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from freehold.compose import known_images, ports
-from freehold.compose.filled import Filled
 from freehold.compose.project import BY_EDGE, Project
 from freehold.compose.service import Service
 from freehold.compose.texts import slug
@@ -63,8 +62,7 @@ def fill(project: Project, moved: Mapping[str, str]) -> None:
         before = dict(service.environment)
         for name, value in before.items():
             new = _with_hosts(name, value, hosts) if _ALLOWED.search(name) else _with_route(service, name, value, site)
-            if new != value:  # a value from outside the file stays in the vault
-                service.environment[name] = Filled(new) if isinstance(value, Filled) else new
+            service.environment[name] = new
         _report_left(service, site, project)
         if not service.previous:
             _report_changes(service, [name for name in before if service.environment[name] != before[name]])

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from freehold.compose import entries, mounts
+from freehold.compose import entries, mounts, settings
 from freehold.compose.document import Document
 from freehold.compose.fields import Fields
 from freehold.compose.grants import SAMPLE_SHOP, Reach
@@ -171,10 +171,10 @@ def _check_reach(plan: Plan, document: Document, inventory: Inventory) -> None:
     plan.problems += reach.file_problems()
     for one in plan.services:
         one.problems += reach.problems(one)
-        by_file = inventory.secrets_from_files.get(one.name, ())
+        by_file = {*inventory.secrets_from_files.get(one.name, ()), *settings.variables(one.entry)}
         one.other_secrets = [name for name in inventory.secrets.get(one.name, ()) if name not in by_file]
     plan.secret_names = {name: [*found] for name, found in inventory.secrets.items()}
-    plan.secret_names |= {one.name: [*one.other_secrets, *one.secrets] for one in plan.applications}
+    plan.secret_names |= {one.name: one.other_secrets for one in plan.applications}
     plan.grants, plan.owner = reach.missing, reach.owner()
     if plan.previous and plan.project not in inventory.owners:
         plan.notes.append(

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
-from freehold.compose import uses
+from freehold.compose import settings, uses
 from freehold.compose.inventory import GRANTS
 from freehold.compose.plan import Plan
 from freehold.compose.service import Service
@@ -76,19 +76,13 @@ def _facts(service: Service) -> Iterator[tuple[str, object]]:
     yield "reaches", ", ".join(["its needs", *(EGRESS.get(str(name), str(name)) for name in egress)])
     yield "volumes", ", ".join(entry.get("volumes", []))
     yield "writable", ", ".join(entry.get("writable", []))
-    yield (
-        "files",
-        ", ".join(
-            dict.fromkeys(one.get("folder") or one.get("variable", one["path"]) for one in entry.get("files", []))
-        ),
-    )
-    settings = entry.get("settings", {})
-    yield "settings", ", ".join(name for name, value in settings.items() if "{needs." not in value)
-    yield "rewritten", ", ".join(name for name, value in settings.items() if "{needs." in value)
-    paths = {one.get("secret"): one.get("variable", one["path"]) for one in entry.get("files", [])}
-    yield "vault", ", ".join(paths.get(name, name) for name in service.secrets)
+    mounted = (one.get("folder") or one["path"] for one in entry.get("files", []) if not one.get("variable"))
+    yield "files", ", ".join(dict.fromkeys(mounted))
+    rewritten = [name for name, value in entry.get("settings", {}).items() if "{needs." in value]
+    yield "variables", ", ".join(name for name in settings.variables(entry) if name not in rewritten)
+    yield "rewritten", ", ".join(rewritten)
     named = [f"{name} of the inventory" for kind, name, _ in uses.of(entry) if kind == "secret"]
-    by_hand = [f"{name} from `freehold secrets`" for name in service.other_secrets if name not in service.secrets]
+    by_hand = [f"{name} from `freehold secrets`" for name in service.other_secrets]
     yield "secrets", ", ".join(named + by_hand)
 
 

@@ -49,9 +49,13 @@ class Change:
         """The entries of the plan."""
         return [one.entry for one in self.plan.applications]
 
-    def gone(self, name: str, secrets: Mapping[str, str]) -> list[str]:
-        """Return the secrets that a service got from the file, and no longer gets."""
-        return [key for key in self.known.secrets_from_files.get(name, []) if key not in secrets]
+    @property
+    def gone(self) -> dict[str, dict[str, str]]:
+        """By service, the secrets of the vault that its Compose file replaces, with empty values."""
+        return {
+            one.name: {key: "" for key in self.known.secrets.get(one.name, {}) if key not in one.other_secrets}
+            for one in self.plan.applications
+        }
 
     @property
     def before(self) -> str:
@@ -61,10 +65,10 @@ class Change:
     @property
     def after(self) -> str:
         """The checksum of the project when the inventory has the plan."""
-        secrets = {}
-        for one in self.plan.applications:
-            stored, gone = self.known.secrets.get(one.name, {}), self.gone(one.name, one.secrets)
-            secrets[one.name] = {key: value for key, value in stored.items() if key not in gone} | one.secrets
+        secrets = {
+            one.name: {key: self.known.secrets[one.name][key] for key in one.other_secrets}
+            for one in self.plan.applications
+        }
         return checksum(self.entries, secrets)
 
     @property
@@ -177,16 +181,13 @@ def _undo(inventory: str, change: Change, secrets: dict[str, Any], site: Run | N
 
 
 def _write(inventory: str, change: Change) -> dict[str, Any]:
-    """Write the entries and the secrets, and return what the vault had for the services whose secrets have changed."""
+    """Write the entries, and return what the vault had for the services that lose secrets."""
     plan, file = change.plan, record.file_of(inventory)
     is_validated = record.read(file) == change.known.projects
-    secrets = {one.name: one.secrets for one in plan.applications}
-    names = {name: sorted(now) for name, now in secrets.items()}
-    with record.changed(file, plan.project, change.entries, names, plan.owner):
+    with record.changed(file, plan.project, change.entries, {name: [] for name in change.gone}, plan.owner):
         if change.is_only_images:
             return {}
         if not is_validated:  # another deploy came after the plan
             playbooks.play(inventory, "validate", variables=validation.variables(plan))
-        gone = {name: dict.fromkeys(change.gone(name, now), "") for name, now in secrets.items()}
-        earlier = service_secrets.store(inventory, secrets)
-        return service_secrets.store(inventory, gone, secret_versions.REMOVED) | earlier
+        gone = {name: secrets for name, secrets in change.gone.items() if secrets}
+        return service_secrets.store(inventory, gone, secret_versions.REMOVED) if gone else {}

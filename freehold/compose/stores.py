@@ -59,11 +59,6 @@ def replace(project: Project) -> None:
         taken = [one for one in project.stores if one.kind == kind and _share_clients(one.service, service, project)]
         reasons = [f"{one.service.key} is the project's {TITLES[kind]} already" for one in taken]
         reasons += [] if is_chosen else _differences(service, kind, scripts, project)
-        reasons += [
-            f"{name} has a secret"
-            for name, text in scripts.items()
-            if files.looks_secret(text.decode(errors="replace"))
-        ]
         if reasons and is_chosen:
             service.problems.append(f"It cannot be replaced: {reasons[0]}. Set `x-freehold: {{replace: false}}`.")
         elif reasons:

@@ -12,6 +12,7 @@ from freehold.controller.playbooks import InventoryError
 from freehold.errors import WrongValueError
 from freehold.lab.state import DOCUMENTATION_PREFIX, missing
 from freehold.model.components import ports_in_use
+from freehold.model.services import without_texts
 from freehold.model.volumes import mounts
 
 
@@ -152,7 +153,7 @@ def _services(hosts: Variables) -> list[dict[str, Any]]:
             is_singleton=entry["singleton"],
             is_job=bool(entry.get("is_job")),
             is_task=bool(entry["task"]),
-            needs=entry["needs"],
+            needs=without_texts(entry["needs"]),
             volumes=list(dict.fromkeys(one.name for one in mounts(entry["volumes"]))),
             schedules=[one["name"] for one in entry["schedules"]],
         )

@@ -121,6 +121,14 @@ def for_roles(service: Service) -> dict[str, Any]:
     return entry | ({"is_tcp": True} if service.kind == "tcp" else {})
 
 
+def without_texts(needs: Mapping[str, Mapping[str, Any]]) -> dict[str, dict[str, Any]]:
+    """Return the `needs` of an item of `topology_services` with only names and numbers. Other texts can be secret."""
+    return {
+        kind: {key: value for key, value in need.items() if key in ("name", "from", "queues") or isinstance(value, int)}
+        for kind, need in needs.items()
+    }
+
+
 def with_callees(entries: Sequence[Mapping[str, Any]]) -> list[dict[str, Any]]:
     """Return items of `topology_services` with `callees`, the number behind each name of `calls`, and `is_called`."""
     numbers = {one["name"]: one["number"] for one in entries if not (one["task"] or one.get("is_job"))}

@@ -15,6 +15,7 @@ from ansible_collections.freehold.platform.plugins.filter.services import prefer
 
 from freehold.model.schedules import Schedule
 from freehold.model.section import Place, parse
+from freehold.model.services import without_texts
 from freehold.model.tasks import RUNNER_MB
 from freehold.service_data.secret_versions import Secret, current
 
@@ -220,7 +221,7 @@ def service_files(
         absent += [FILES.format(name)] * (not delivered)
         files += [
             {"src": "service.network.j2", "dest": f"{unit}.network", "vars": {"service": service}},
-            {"content": settings, "dest": f"{home}/settings.env", "mode": "0640"},
+            {"content": settings, "dest": f"{home}/settings.env", "mode": "0600", "secret": True},
         ]
         shared = [f"{home}/settings.env"]
         if own:
@@ -257,11 +258,8 @@ def service_files(
 
 
 def without_contents(service: Mapping[str, Any]) -> dict[str, Any]:
-    """Return a service without its `files` and init scripts."""
-    needs = service["needs"]
-    if (postgres := needs.get("postgres")) and postgres.get("init"):
-        needs = {**needs, "postgres": {**postgres, "init": []}}
-    return {**service, "files": [], "needs": needs}
+    """Return a service without what can have secrets: `files`, `settings`, and the texts in its needs."""
+    return {**service, "files": [], "settings": {}, "needs": without_texts(service["needs"])}
 
 
 def secret_clashes(services: list[dict[str, Any]], stored: Mapping[str, Any], needs: Mapping[str, Any]) -> list[str]:

@@ -5,7 +5,7 @@
   block:
     - name: Find the digests of the images
       freehold.platform.image_digests:
-        services: "{{ __service_unresolved }}"
+        services: "{{ __service_unresolved | map('freehold.platform.without_contents') | list }}"
         machines: >-
           {{ groups['app'] | map('extract', hostvars, ['ansible_facts', 'architecture']) | map('default', '') }}
         registry: "{{ __service_registries | first }}"

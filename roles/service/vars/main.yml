@@ -11,7 +11,7 @@ __service_placed: >-
   {{ __service_all | zip(__service_gateways) | map('combine') | selectattr('hosts', 'in', group_names)
      | freehold.platform.placed(groups, inventory_hostname, (__service_recorded | default({})).replicas | default({}),
               (__service_recorded | default({})).away | default([])) }}
-# Modules write their arguments to the journal, so they do not get the content of files and scripts.
+# Modules write their arguments to the journal, so they get no files, settings, logins and scripts.
 __service_here: "{{ __service_placed | map('freehold.platform.without_contents') | list }}"
 
 __service_schedules: >-
@@ -77,7 +77,7 @@ __service_tree: >-
      lookup('ansible.builtin.file', __service_authority, rstrip=false) if __service_authority is file else '',
      step=topology_rotation.step | default(''), needs=__service_given, stored=service_secrets) }}
 # What the containers get for their needs, by the name of the service.
-__service_given: "{{ __service_here | freehold.platform.needs_given(__service_needs_from, service_secrets) }}"
+__service_given: "{{ __service_placed | freehold.platform.needs_given(__service_needs_from, service_secrets) }}"
 __service_needs_from:
   secret: "{{ needs_secret }}"
   rotation: "{{ topology_rotation }}"
@@ -116,7 +116,7 @@ __service_slice: >-
      if 0 in __service_here | map(attribute='memory_mb') else [] }}
 __service_clashes: >-
   {{ __service_given.values() | map(attribute='clashes') | flatten
-     + __service_here | freehold.platform.secret_clashes(service_secrets, __service_given) }}
+     + __service_placed | freehold.platform.secret_clashes(service_secrets, __service_given) }}
 __service_missing_secrets: "{{ __service_placed | freehold.platform.missing_file_secrets(service_secrets) }}"
 __service_refusals: "{{ topology_entries | freehold.platform.service_refusals(groups, topology_endpoints) }}"
 

@@ -58,7 +58,7 @@ topology_operators: []
 topology_people: "{{ topology_operators | freehold.platform.operators }}"
 topology_deploy_keys: []
 topology_deploy_rights: >-
-  {{ topology_deploy_keys | freehold.platform.deploy_key_rights(topology_services, topology_compose_services)
+  {{ topology_deploy_keys | freehold.platform.deploy_key_rights(topology_services, topology_compose_projects)
      if topology_deploy_keys else {} }}
 topology_deploy_networks: []
 topology_jump_hosts: >-
@@ -90,14 +90,14 @@ topology_platform_access: >-
 
 topology_optional_access: "{{ topology_components.optional_access }}"
 topology_calls: >-
-  {{ services | freehold.platform.with_compose(topology_compose_services, topology_application)
+  {{ services | freehold.platform.with_compose(topology_compose_projects, topology_application)
      | select('mapping') | map(attribute='calls', default='') | select | length > 0 }}
 topology_has_trusted_database: >-
-  {{ services | freehold.platform.with_compose(topology_compose_services, topology_application)
+  {{ services | freehold.platform.with_compose(topology_compose_projects, topology_application)
      | select('mapping') | freehold.platform.has_trusted_database }}
 topology_published: {}
 topology_tcp: >-
-  {{ services | freehold.platform.with_compose(topology_compose_services, topology_application)
+  {{ services | freehold.platform.with_compose(topology_compose_projects, topology_application)
      | freehold.platform.edge_tcp(topology_published, topology_access, topology_ports) }}
 topology_all_access: >-
   {%- set rows = topology_access + topology_tcp.access -%}
@@ -205,8 +205,14 @@ topology_service_images: {}
 topology_application: "{{ __application_default }}"
 services: "{{ topology_application.services | default([]) }}"
 topology_compose_services: {}
+topology_compose_key: ""
+topology_compose_keys_previous: []
+topology_compose_projects: >-
+  {{ topology_compose_services
+     | freehold.platform.compose_projects([topology_compose_key] + topology_compose_keys_previous,
+                                          is_lab=lab_name is defined) }}
 topology_entries: >-
-  {{ services | freehold.platform.with_compose(topology_compose_services, topology_application)
+  {{ services | freehold.platform.with_compose(topology_compose_projects, topology_application)
      | freehold.platform.numbered(topology_state_dir) }}
 topology_services: >-
   {{ topology_entries | freehold.platform.complete_services(topology_application.other_keys | default({})) }}

@@ -424,6 +424,19 @@ argument_specs:
         description: >-
           Further entries like those of C(services), by project. C(freehold deploy) writes them from Compose files.
         type: dict
+      topology_compose_key:
+        description: >-
+          Encrypts the values in C(topology_compose_services). C(freehold deploy) adds it to a vault that lacks it.
+        type: str
+        no_log: true
+      topology_compose_keys_previous:
+        description: Earlier values of C(topology_compose_key), which only decrypt.
+        type: list
+        elements: str
+        no_log: true
+      topology_compose_projects:
+        description: The entries of C(topology_compose_services), decrypted.
+        type: dict
       topology_entries:
         description: The entries of C(services) and of Compose projects as they are written, each with a number.
         type: list
