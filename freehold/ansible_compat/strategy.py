@@ -13,7 +13,7 @@ from ansible.executor import task_executor
 from ansible.inventory.manager import InventoryManager
 from ansible.vars import manager
 
-from freehold.ansible_compat.masking import leave_short_values
+from freehold.ansible_compat.masking import leave_harmless_values
 from freehold.ansible_compat.template_cache import CACHE
 
 if TYPE_CHECKING:
@@ -65,7 +65,7 @@ else:
 
     connection.Connection._connect_stack = _connect_patiently
 
-leave_short_values()
+leave_harmless_values()
 
 # Templates create many objects that live briefly. By default, Python looks for garbage after every 2,000 of them.
 gc.set_threshold(50_000, 20, 20)

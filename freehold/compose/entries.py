@@ -44,7 +44,6 @@ def fill(project: Project) -> None:
         one.entry |= {"name": one.name, "deploy_on_change": True, "confinement": "standard", "memory_mb": 0, "cpus": 0}
         one.entry |= program_keys.commands_and_limits(one) | keys.of_container(one) | ports.keys(one)
         keys.report(one)
-        settings.hide_scripts(one)
     jobs.find(project, {one.service for one in proxied})
     volumes.fill(project)
     web.fill(project, proxied)
@@ -62,7 +61,7 @@ def _complete(service: Service, project: Project) -> None:
         "after": jobs.after(service, project),
         # The project's own code is rolled back as it is with the platform's database. Other programs may not cope.
         "take_back": bool(service.entry.get("volumes") and service.source.context and not _is_store(service)),
-        "settings": settings.split(service),
+        "settings": settings.split(service, project.inventory),
     }
     service.entry |= {key: value for key, value in optional.items() if value}
     service.entry["egress"] = egress.of(service, project.services)

@@ -18,7 +18,7 @@ class NoProjectError(UserError):
 def deployed(folder: Path, shell: Mapping[str, str], inventory: str) -> tuple[str, list[str]]:
     """Return the project that `freehold deploy` would choose in a folder, and its services."""
     file = record.file_of(inventory)
-    known = Inventory({}, projects=record.read(file), owners=record.owners(file))
+    known = Inventory({}, projects=record.written(file), owners=record.owners(file))
     names = _names(folder, shell, inventory, known)
     if len(names) > 1:
         raise NoProjectError(

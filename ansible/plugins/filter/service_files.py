@@ -17,6 +17,7 @@ from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.s
 
 from freehold.model.schedules import Schedule
 from freehold.model.section import Place, parse
+from freehold.model.services import without_texts
 from freehold.model.tasks import RUNNER_MB
 from freehold.model.volumes import mounts
 from freehold.service_data.secret_versions import Secret, current
@@ -236,7 +237,7 @@ def service_files(
         absent += [FILES.format(name)] * (not delivered)
         files += [
             {"src": "service.network.j2", "dest": f"{unit}.network", "vars": {"service": service}},
-            {"content": settings, "dest": f"{home}/settings.env", "mode": "0640"},
+            {"content": settings, "dest": f"{home}/settings.env", "mode": "0600", "secret": True},
         ]
         shared = [f"{home}/settings.env"]
         if own:
@@ -278,12 +279,9 @@ def service_files(
 
 
 def without_contents(service: Mapping[str, Any]) -> dict[str, Any]:
-    """Return a service without its `files`, init scripts, accepted logins and the command of its `start_check`."""
-    needs = {kind: one | {"accept": {}} if "accept" in one else one for kind, one in service["needs"].items()}
-    if (postgres := needs.get("postgres")) and postgres.get("init"):
-        needs = {**needs, "postgres": {**postgres, "init": []}}
+    """Return a service without what can have secrets: `files`, `settings`, its check, and the texts in its needs."""
     check = {"start_check": service["start_check"] | {"command": []}} if "start_check" in service else {}
-    return {**service, "files": [], "needs": needs, **check}
+    return {**service, "files": [], "settings": {}, "needs": without_texts(service["needs"]), **check}
 
 
 def secret_clashes(services: list[dict[str, Any]], stored: Mapping[str, Any], needs: Mapping[str, Any]) -> list[str]:
