@@ -1,6 +1,5 @@
 """Turn `healthcheck` and `condition: service_healthy` into the `start_check` of an entry."""
 
-import json
 import re
 from typing import Any
 
@@ -8,9 +7,7 @@ from freehold.compose import known_images
 from freehold.compose.project import Project
 from freehold.compose.service import Service
 from freehold.model.check import TIMEOUT_SECONDS
-from freehold.operations.services.service_secrets import MAX_BYTES
 
-SECRET = "FREEHOLD_HEALTHCHECK"  # noqa: S105  (its name)
 # The images of these stores set up a new volume with a server that only their own container reaches. Most checks pass
 # against that server too, and a first start that is interrupted is never finished.
 _SET_UP_FIRST = (5432, 3306, 27017, 8123)
@@ -36,11 +33,7 @@ def _of(service: Service, *, is_awaited: bool) -> dict[str, Any]:
         check["of_image"] = True
     # The platform itself requests `health`. Any other check runs even if nobody waits, since it may set up its server.
     elif (command := _command(test)) and (is_awaited or "health" not in service.entry):
-        check["secret"] = SECRET
-        # With several lines, it does not become a variable.
-        service.secrets[SECRET] = json.dumps(command, indent=1)
-        if len(service.secrets[SECRET]) > MAX_BYTES:
-            service.problems.append(f"healthcheck: `test` must have at most {MAX_BYTES} bytes. Move it to a script.")
+        check["command"] = command
         if not is_awaited:
             # Under Compose, a check that never passes stops nothing either.
             check["required"] = False

@@ -46,7 +46,7 @@ def find(project: Project, routed: Collection[Service]) -> None:
             is_job = kind == "job"
         elif one.key not in awaited and may_end and _is_idle(one, project):
             one.outcome, is_job = "left out, because it has no command. To run it, give it `restart: always`", False
-            one.entry, one.secrets, one.problems, one.notes, one.questions = {}, {}, [], [], []
+            one.entry, one.problems, one.notes, one.questions = {}, [], [], []
             project.applications.remove(one)
         else:
             is_job = one.key in awaited or (may_end and _ends(one))

@@ -90,7 +90,7 @@ def _facts(service: Service, plan: Plan) -> Iterator[tuple[str, object]]:
         yield "publish", f"port {port} of the edge is open to {', '.join(uses.texts(entry, 'publish.allow'))}"
     yield "ready", entry.get("health") or "when its port is open" * bool(entry["routes"])
     if (check := entry.get("start_check")) and check.get("required", True):
-        yield "ready", "when its health check passes" if check.keys() & {"secret", "of_image"} else "when it listens"
+        yield "ready", "when its health check passes" if check.keys() & {"command", "of_image"} else "when it listens"
     yield "after", ", ".join(entry.get("after", []))
     yield "calls", _calls(service, plan)
     yield "metrics", entry.get("metrics")

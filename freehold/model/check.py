@@ -17,9 +17,6 @@ class Check(Section, frozen=True):
 
     command: Annotated[tuple[str, ...], _COMMAND] = ()
     """A list. For pipes or variables, start it with `sh, -c`."""
-    secret: Annotated[str, forms.text(r"\w+", "the name of a secret").or_empty()] = ""
-    """Instead of `command`, a [secret of the service](../how-to/service-secrets.md) that has it as a list in JSON,
-    or as a line for `sh`."""
     of_image: bool = False
     """Instead of `command`, the `HEALTHCHECK` of the image, if it has one."""
     listens: bool = False
@@ -32,6 +29,6 @@ class Check(Section, frozen=True):
 
     def check(self, place: Place) -> Iterator[str]:
         """Yield a message unless it is clear what to check."""
-        sources = sum(map(bool, (self.command, self.secret, self.of_image)))
+        sources = sum(map(bool, (self.command, self.of_image)))
         if sources > 1 or not (sources or self.listens):
-            yield f"{place} must have one of `command`, `secret` and `of_image`, or only `listens`"
+            yield f"{place} must have either `command` or `of_image`, or only `listens`"

@@ -8,7 +8,6 @@ from dataclasses import dataclass
 from pathlib import PurePosixPath
 from typing import Any
 
-import msgspec
 from ansible_collections.freehold.platform.plugins.filter.service_confinement import container_of
 from ansible_collections.freehold.platform.plugins.filter.service_container import FILES, job_options
 from ansible_collections.freehold.platform.plugins.filter.service_volumes import SETTINGS
@@ -120,18 +119,6 @@ def _delivered(service: Mapping[str, Any], own: Mapping[str, Secret]) -> list[di
     ]
     content = json.dumps({"files": files}, indent=2) + "\n"
     return [{"content": content, "dest": FILES.format(service["name"]), "mode": "0600", "secret": True}] * bool(files)
-
-
-def _start_check(service: Mapping[str, Any], own: Mapping[str, Secret]) -> dict[str, Any]:
-    """Return `start_check` as freehold_agent/checks/program.py reads it."""
-    check = dict(service["start_check"])
-    if name := check.pop("secret"):
-        text = own[name].value if name in own else "exit 1"  # preflight names a missing secret
-        try:
-            check["command"] = msgspec.json.decode(text, type=list[str])
-        except msgspec.DecodeError:
-            check["command"] = ["/bin/sh", "-c", text]
-    return check
 
 
 def _job(container: Mapping[str, Any], image: str) -> dict[str, Any]:
@@ -270,7 +257,7 @@ def service_files(
                 files.append({"src": "service.container.j2", "dest": f"{unit}-pre-deploy.container", "vars": container})
         files += _schedule_files(service)
         if "start_check" in service:
-            check = json.dumps(_start_check(service, own), indent=2) + "\n"
+            check = json.dumps(service["start_check"], indent=2) + "\n"
             files.append({"content": check, "dest": f"{home}/{start_check.FILE}", "mode": "0600", "secret": True})
         else:
             absent.append(f"{home}/{start_check.FILE}")
@@ -300,12 +287,8 @@ def secret_clashes(services: list[dict[str, Any]], stored: Mapping[str, Any], ne
 
 
 def missing_file_secrets(services: list[dict[str, Any]], stored: Mapping[str, Any]) -> list[str]:
-    """Return a message for each secret that `files` or `start_check` names, and that `service_secrets` lacks."""
+    """Return a message for each secret that `files` names, and that `service_secrets` lacks."""
     return [
-        f"`start_check` of {one['name']} needs the secret {name}: run `freehold secrets set {one['name']} {name}`"
-        for one in services
-        if (name := one.get("start_check", {}).get("secret")) and name not in current(stored, one["name"])
-    ] + [
         f"`files` of {service['name']} needs the secret {one.secret}: "
         f"run `freehold secrets set {service['name']} {one.secret}`"
         for service in services

@@ -90,7 +90,14 @@
   working_dir: /tmp/own
   files: [{path: /run/variables/MOTD, content: "two\nlines", variable: MOTD}]
   writable: ["/scratch:100", /cache, "/tmp:8"]
-  start_check: {secret: CHECK, timeout_seconds: 3}
+  start_check:
+    timeout_seconds: 3
+    command:
+      - sh
+      - -c
+      - |-
+        : hunter2; echo "$(id -u) $PWD $MOTD" >>/tmp/tried; echo hunter2; if [ -e /tmp/hang ]; then sleep 999; fi
+        test -e /tmp/healthy
 - {name: own-check, confinement: standard, image: with-check, command: *idle, drain_seconds: 0,
    start_check: {of_image: true, listens: true}}
 - {name: unchecked, confinement: standard, image: with-check, command: *idle, drain_seconds: 0}

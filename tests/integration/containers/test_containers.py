@@ -1,7 +1,6 @@
 """What containers can do with each confinement, started from the units and files that the role service writes."""
 
 import copy
-import json
 import os
 from collections.abc import Iterator
 from pathlib import Path
@@ -18,12 +17,7 @@ from tests.integration.containers.host import REGISTRY, Host, running
 pytestmark = pytest.mark.slow("three minutes", "applications")
 
 ENTRIES: list[dict[str, Any]] = yaml.safe_load(Path(__file__).with_name("entries.yml").read_text("utf-8"))
-CHECK = """: hunter2; echo "$(id -u) $PWD $MOTD" >>/tmp/tried; echo hunter2; if [ -e /tmp/hang ]; then sleep 999; fi
-    test -e /tmp/healthy"""
-SECRETS = {
-    "plain": {"KEY": [Secret(1, GIVEN, "", "", "secret").stored()]},
-    "checked": {"CHECK": [Secret(1, GIVEN, "", "", json.dumps(["sh", "-c", CHECK], indent=1)).stored()]},
-}
+SECRETS = {"plain": {"KEY": [Secret(1, GIVEN, "", "", "secret").stored()]}}
 TEXT = "{{ kept }} $as %it is"
 RUN = "/usr/local/lib/freehold/replicas/jobs.py run"
 # The bits of model.container.CAPABILITIES.

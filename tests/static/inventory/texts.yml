@@ -25,7 +25,7 @@
   entrypoint: [env, nice]
   pre_deploy: [migrate]
   writable: [/cache, "/scratch:512"]
-  start_check: {command: [ping], secret: "", of_image: false, listens: true, timeout_seconds: 9, required: true}
+  start_check: {command: [ping], of_image: false, listens: true, timeout_seconds: 9, required: true}
   confinement: standard
   user: "1000:1000"
   working_dir: /srv

@@ -1,13 +1,10 @@
 """The health checks of a file, and the services that end."""
 
-import json
-
 import pytest
 
-from freehold.compose.checks import SECRET
-from freehold.service_data.secret_versions import GIVEN, Secret
 from tests.unit.compose.projects import Shop, entries
 
+SH = ("/bin/sh", "-c")
 AWAITS = "web: {image: app, depends_on: {db: {condition: service_healthy}}}"
 WEB = "web: {image: app, command: [shop, serve], restart: always, ports: ['8000:8000']}"
 
@@ -20,13 +17,10 @@ WEB = "web: {image: app, command: [shop, serve], restart: always, ports: ['8000:
         ("'mongosh --eval \"rs.initiate()\"'", ["/bin/sh", "-c", 'mongosh --eval "rs.initiate()"']),
     ],
 )
-def test_an_awaited_check_is_kept_in_the_vault_and_is_no_variable(shop: Shop, test: str, command: list[str]) -> None:
+def test_an_awaited_check_keeps_its_command(shop: Shop, test: str, command: list[str]) -> None:
     plan = shop.plan(f"{AWAITS}, db: {{image: own, healthcheck: {{test: {test}}}}}")
     found = entries(plan)
-    assert (found["db"]["start_check"], found["web"]["after"]) == ({"secret": SECRET}, ["shop-db"])
-    stored = next(one for one in plan.applications if one.key == "db").secrets[SECRET]
-    assert json.loads(stored) == command
-    assert not Secret(1, GIVEN, "", "", stored).is_variable
+    assert (found["db"]["start_check"], found["web"]["after"]) == ({"command": command}, ["shop-db"])
 
 
 @pytest.mark.parametrize(
@@ -36,11 +30,15 @@ def test_an_awaited_check_is_kept_in_the_vault_and_is_no_variable(shop: Shop, te
         (AWAITS, "image: own, healthcheck: {timeout: 2m}", {"of_image": True, "timeout_seconds": 120}),
         (AWAITS, "image: own, healthcheck: {disable: true}", None),
         (AWAITS, "image: own, healthcheck: {test: [NONE]}", None),
-        (AWAITS, "image: own, healthcheck: {test: 'curl localhost/up'}", {"secret": SECRET}),
-        (AWAITS, "image: mysql, healthcheck: {test: ping}", {"secret": SECRET, "listens": True}),
+        (AWAITS, "image: own, healthcheck: {test: 'curl localhost/up'}", {"command": [*SH, "curl localhost/up"]}),
+        (AWAITS, "image: mysql, healthcheck: {test: ping}", {"command": [*SH, "ping"], "listens": True}),
         (WEB, "image: own", None),
         (WEB, "image: own, healthcheck: {test: 'curl localhost/up'}", None),
-        (WEB, "image: own, healthcheck: {test: 'mongosh --eval rs.initiate()'}", {"secret": SECRET, "required": False}),
+        (
+            WEB,
+            "image: own, healthcheck: {test: 'rs.initiate()'}",
+            {"command": [*SH, "rs.initiate()"], "required": False},
+        ),
         (WEB, "image: own, healthcheck: {test: ping}, x-freehold: {kind: job}", None),
         (WEB, "image: mariadb", {"listens": True}),
         (WEB, "image: mariadb, command: --port 3307", {"listens": True}),

@@ -39,7 +39,7 @@ def test_a_copy_refuses_writes_and_gets_later_edits(shop: Shop, file: str, item:
     shop.write({file: "second"})
     again = shop.plan(mounting(item))
     assert again.questions == []
-    assert (entries(again), again.applications[0].secrets) != (entries(plan), plan.applications[0].secrets)
+    assert entries(again) != entries(plan)
 
 
 def test_a_copy_that_was_writable_is_asked_about(shop: Shop) -> None:

@@ -6,7 +6,6 @@ from pathlib import Path
 import pytest
 
 from freehold.model.services import read_services
-from freehold.service_data.secret_versions import GIVEN, Secret
 from freehold_agent.checks.program import pause
 from freehold_agent.processes import FailedError
 from freehold_agent.services import host, proxy, readiness, start_check
@@ -92,16 +91,10 @@ def test_wrong_values_are_refused(keys: dict[str, object], cause: str) -> None:
     assert "hunter2" not in said
 
 
-def test_modules_do_not_get_the_command_and_a_missing_secret_is_named() -> None:
+def test_modules_do_not_get_the_command() -> None:
     files, services = plugins.load("filter/service_files"), plugins.load("filter/services")
-    checks = ({"command": ["ping", "-phunter2"]}, {"secret": "CHECK"})
-    given, stored = services.complete_services([ENTRY | {"start_check": one} for one in checks], {})
+    (given,) = services.complete_services([ENTRY | {"start_check": {"command": ["ping", "-phunter2"]}}], {})
     assert "hunter2" not in str(files.without_contents(given))
-    (message,) = files.missing_file_secrets([given, stored], {})
-    assert "freehold secrets set db CHECK" in message
-    # The validation of a Compose plan knows only the names of secrets.
-    hidden = {"db": {"CHECK": [Secret(1, GIVEN, "", "", "hidden").stored()]}}
-    assert files.missing_file_secrets([stored], hidden) == []
 
 
 def test_a_new_job_starts_after_a_database_that_a_failed_deploy_has_recorded() -> None:
