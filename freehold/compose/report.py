@@ -28,7 +28,7 @@ def text(plan: Plan) -> str:
         kind = "web service" if one.entry.get("routes") else "job" if one.is_job else "service"
         lines += [""] * bool(lines[-1]) + [f"{one.key}: {one.outcome or f'{kind} {one.name}'}"]
         lines += [_row(name, value) for name, value in _facts(one, plan) if value] if one.entry else []
-    lines += ["", _failover(plan)] * bool(plan.applications)
+    lines += ["", _failover(plan)] * (plan.is_possible and bool(plan.applications))
     # Otherwise a text of the file could forge or hide lines.
     return "\n".join(map(visible, lines)).rstrip()
 
@@ -48,7 +48,10 @@ def _failover(plan: Plan) -> str:
     """Return whether the application as a whole survives a dead host."""
     if tied := [one.key for one in plan.applications if one.entry.get("volumes") and not one.is_job]:
         return f"If the host with its volumes dies, these services are down until it is back: {', '.join(tied)}."
-    return "If any one host dies, the others take over." if plan.has_spare_host else "It has only one host."
+    if not plan.has_spare_host:
+        return "It has only one host."
+    is_known = all(one.declared for one in plan.applications)
+    return f"If any one host dies, the others take over{'' if is_known else ', unless an image declares a volume'}."
 
 
 def differs(first: Plan, second: Plan) -> bool:

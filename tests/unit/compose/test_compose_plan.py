@@ -148,5 +148,5 @@ def test_the_text_grows_only_with_the_number_of_services(shop) -> None:
 
 
 def test_the_plan_ends_with_what_a_dead_host_means(shop) -> None:
-    assert report.text(shop.plan(f"web: {{image: app}}, {STORES}")).endswith("the others take over.")
+    assert report.text(shop.plan(f"web: {{image: app}}, {STORES}")).endswith("an image declares a volume.")
     assert report.text(shop.plan("web: {image: app}, sql: {image: a, volumes: ['aa:/a']}")).endswith("is back: sql.")

@@ -35,7 +35,8 @@ PROGRAM = """
 import os, psycopg, valkey
 pool = [psycopg.connect(os.environ["DATABASE_URL"], autocommit=True, connect_timeout=10) for _ in range(20)]
 print(*pool[-1].execute("UPDATE seen SET place = place RETURNING current_user, place <-> '[0,0]'").fetchall())
-print(valkey.from_url(os.environ["REDIS_URL"]).set("key", 1), valkey.Valkey("redis", db=2, password="changeme").get("key"))
+other = valkey.Valkey("redis", db=2, password="changeme")
+print(valkey.from_url(os.environ["REDIS_URL"]).set("key", 1), other.get("key"))
 assert pool[0].execute("SELECT 'adam' < 'Zoe'").fetchone() == (True,)
 """
 RETURNING = """
