@@ -51,7 +51,6 @@ __backup_settings:
 __backup_valkeys: "{{ topology_own_valkeys | rejectattr('evict') if __backup_has_database else [] }}"
 __backup_valkey:
   ports: "{{ __backup_valkeys | items2dict('name', 'port') }}"
-  memory_mb: "{{ __backup_valkeys | items2dict('name', 'memory_mb') }}"
   addresses: "{{ topology_valkey_hosts | map('extract', topology_addresses) }}"
   password: "{{ valkey_admin_password }}"
   ca: "{{ topology_ca_file }}"

@@ -63,7 +63,12 @@ def _scratch(size: int) -> TemporaryDirectory[str]:
 
 def _save(name: str, place: str) -> None:
     (address, port), login = _primary(name), settings()["valkey"]
-    with _scratch(settings()["valkey"]["memory_mb"][name] << 20) as folder:
+    try:
+        with _connect(address, port) as server:
+            size = server.info("memory")["used_memory"]
+    except redis.RedisError as error:
+        raise BackupError(f"The primary of the Valkey {name} does not answer ({error}).") from None
+    with _scratch(size) as folder:
         file = Path(folder, "dump.rdb")
         client = ["valkey-cli", "-h", address, "-p", port, "--tls", "--cacert", login["ca"], "--user", "admin"]
         run("timeout", "1h", *client, "--rdb", file, env={"REDISCLI_AUTH": login["password"]})
@@ -143,10 +148,11 @@ def _alone(server: redis.Redis, limit: int) -> Iterator[None]:
 
 def _replace(name: str, snapshot: str, places: list[str]) -> str:
     """Replace all keys and functions of a Valkey. Save them to places first, and return a time that leads to them."""
-    address, limit, saved = _primary(name), settings()["valkey"]["memory_mb"][name] << 20, ""
+    address, saved = _primary(name), ""
     try:
         with _served(snapshot) as socket, redis.Redis(unix_socket_path=socket) as source, _connect(*address) as target:
-            if (needed := source.info("memory")["used_memory_dataset"]) > limit * 1.25:
+            limit, needed = target.info("memory")["maxmemory"], source.info("memory")["used_memory_dataset"]
+            if 0 < limit * 1.25 < needed:
                 raise BackupError(f"The snapshot has {needed >> 20} MB. Raise `memory_mb` of the Valkey {name} first.")
             with _alone(target, limit):
                 for place in places:
