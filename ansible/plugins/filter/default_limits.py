@@ -20,14 +20,17 @@ def _disk_mb(host: Variables, path: str) -> int:
     return int(own[0] if own else host.get("disk_mb", USUAL_DISK_MB))
 
 
-def default_quotas(groups: Mapping[str, Sequence[str]], hostvars: Mapping[str, Variables]) -> dict[str, int]:
+def default_quotas(
+    groups: Mapping[str, Sequence[str]], hostvars: Mapping[str, Variables], is_off: object = False
+) -> dict[str, int]:
     """Return the default of each quota. Every data host has all data, so the smallest disk counts."""
     hosts = [hostvars[name] for name in groups.get("postgres", []) if name not in groups.get("replica", [])]
     databases, buckets = (
         min((_disk_mb(host, path) for host in hosts), default=USUAL_DISK_MB)
         for path in ("/var/lib/postgresql", "/var/lib/swift")
     )
-    return {DATABASE: databases // 4, BUCKET: buckets // 8, VOLUME: buckets // 4, OBJECTS: 64, QUEUE: 128}
+    quotas = {DATABASE: databases // 4, BUCKET: buckets // 8, VOLUME: buckets // 4, OBJECTS: 64, QUEUE: 128}
+    return dict.fromkeys(quotas, 0) if is_off else quotas
 
 
 def defaults_in_use(quotas: Mapping[str, int], host: Variables, groups: Sequence[str]) -> dict[str, int]:
@@ -44,9 +47,9 @@ def defaults_in_use(quotas: Mapping[str, int], host: Variables, groups: Sequence
 def _limits(given: Variables) -> Iterator[tuple[Sequence[str], str, str, int]]:
     """Yield the variables that cause a limit, its kind, the name of what it limits, and its value."""
     quotas, needs = {name: int(value) for name, value in given["quotas"].items()}, given["needs"]
-    for name in (one["name"] for one in (*given["databases"], *needs["databases"])):
-        if name not in ("keycloak", *given["database_quotas"]):
-            yield [DATABASE], "database_mb", name, quotas[DATABASE]
+    for database in (*given["databases"], *needs["databases"]):
+        if {database["name"], database.get("need")}.isdisjoint(("keycloak", *given["database_quotas"])):
+            yield [DATABASE], "database_mb", database["name"], quotas[DATABASE]
     for bucket in given["buckets"]:
         variable = VOLUME if bucket["name"] in needs["volume_buckets"] else BUCKET
         causes, mb = [] if "quota_mb" in bucket else [variable], int(bucket.get("quota_mb", quotas[variable]))

@@ -168,7 +168,8 @@ topology_storage_hosts: >-
   {{ groups['postgres'] | default([]) | difference(groups['replica'] | default([])) | sort
      if swift_secret | default('') and 'storage' in topology_ports else [] }}
 
-topology_default_quotas: "{{ groups | freehold.platform.default_quotas(hostvars) }}"
+# A recovery has none, because it does not know its data yet. The next converge compares them with that data.
+topology_default_quotas: "{{ groups | freehold.platform.default_quotas(hostvars, recover | default(false) | bool) }}"
 
 topology_postgres_version: 17
 

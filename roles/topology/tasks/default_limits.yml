@@ -5,7 +5,7 @@
     limits: "{{ __topology_defaults | freehold.platform.new_limits(__topology_applied, __topology_limited) }}"
     defaults: "{{ __topology_defaults }}"
     port: "{{ topology_ports.postgres }}"
-  when: __topology_defaults != __topology_applied
+  when: __topology_defaults != __topology_applied and not recover | default(false) | bool
   vars:
     __topology_defaults: >-
       {{ topology_default_quotas | freehold.platform.defaults_in_use(hostvars[inventory_hostname], group_names) }}
