@@ -7,7 +7,10 @@
     cmd: runuser -u postgres -- psql --no-psqlrc --set ON_ERROR_STOP=1 --port {{ topology_ports.postgres }}
     chdir: /
     stdin: |
-      WITH own AS (SELECT datname FROM pg_database WHERE pg_get_userbyid(datdba) = '{{ service }}_owner')
+      WITH own AS (
+        SELECT datname FROM pg_database WHERE pg_get_userbyid(datdba) = '{{ service }}_owner'
+          AND datname <> ALL(string_to_array('{{ __patroni_taken.patroni_databases | join(" ") }}', ' '))
+      )
       SELECT format('ALTER DATABASE %I IS_TEMPLATE false', datname), format('DROP DATABASE %I WITH (FORCE)', datname)
       FROM pg_database
       WHERE NOT pg_is_in_recovery() AND (datname IN (TABLE own) OR datdba = 'postgres'::regrole

@@ -30,8 +30,8 @@ Freehold = Callable[..., tuple[int, str]]
 # The longest name that a need can have.
 NAME = "my-shop-" + "x" * 32
 OWNER = f"{NAME}_owner"
-ENTRY = {"name": NAME, "owner": OWNER, "users": [NAME], "extensions": ["earthdistance"]}
-OTHER = {"name": "blog", "owner": "blog_owner", "users": ["blog"], "extensions": []}
+ENTRY = {"name": NAME, "need": NAME, "owner": OWNER, "users": [NAME], "extensions": ["earthdistance"]}
+OTHER = {"name": "blog", "need": "blog", "owner": "blog_owner", "users": ["blog"], "extensions": []}
 NEEDS = {
     "databases": [ENTRY | {"trusted": ["shop"], "owner_connections": 5}, OTHER],
     "used_by": {"postgres": {NAME: ["shop", "shop-worker"], "blog": ["blog"]}},
@@ -104,7 +104,8 @@ def sql(host: Host, statement: str, user: str = "postgres", database: str = NAME
 
 
 def converge(host: Host) -> list[str]:
-    databases = [{"owner_connections": None, "init": [], **one} for one in member_databases(NEEDS, [])]
+    usual: dict[str, object] = {"owner_connections": None, "init": [], "locale": "", "settings": {}}
+    databases = [{**usual, **one} for one in member_databases(NEEDS, [])]
     users = [{"name": name, "password": "secret"} for one in databases for name in (one["owner"], *one["users"])]
     params: dict[str, object] = {"users": users, "databases": databases, "pooler": "pgbouncer", "monitor": "prometheus"}
     params |= {"patient_owners": True, "monitored": {"database": "postgres", "schema": "freehold_monitoring"}}

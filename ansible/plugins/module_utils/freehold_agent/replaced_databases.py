@@ -27,6 +27,9 @@ def close_clients(pooler_port: int, database: str) -> None:
         # A PgBouncer that does not run has no clients.
         return run("psql", "--no-psqlrc", "--csv", "--quiet", *place, stdin=statements, check=False, cwd="/", user=user)
 
+    # Clients use the name of the need, which can differ.
+    listed = csv.DictReader(io.StringIO(ask("SHOW DATABASES;")))
+    names = {database} | {one["name"] for one in listed if one["database"] == database}
     clients = csv.DictReader(io.StringIO(ask("SHOW CLIENTS;")))
     # Unlike KILL, KILL_CLIENT pauses nothing, so this program may end at any time.
-    ask("".join(f"KILL_CLIENT {int(one['id'])};\n" for one in clients if one["database"] == database))
+    ask("".join(f"KILL_CLIENT {int(one['id'])};\n" for one in clients if one["database"] in names))
