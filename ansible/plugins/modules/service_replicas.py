@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import math
+import os
 from collections.abc import Callable, Container, Mapping
 from contextlib import AbstractContextManager, ExitStack, nullcontext, suppress
 from dataclasses import replace
@@ -126,6 +127,9 @@ def _service(entry: Mapping[str, Any], image: str) -> Service:
     )
 
 
+HOOK = "/etc/containers/oci/hooks.d/container-limits.json"
+
+
 class Host:
     """The services of one host. A step that fails for a service is its last one, and the others go on."""
 
@@ -152,6 +156,9 @@ class Host:
     def run(self, state: str) -> None:
         """Bring the host to a state; in check mode, only report what would be done."""
         if state == "pulled":
+            # A deploy writes the units of all services next, which do not start without the hooks.
+            if not os.path.exists(HOOK):
+                raise FileNotFoundError(f"This host lacks {HOOK}. Run `freehold converge` first.")
             self._each(Steps.require_converged, Steps.pull, is_locked=False)
         elif state == "prepared":
             self._each(Steps.prepare, is_locked=False)
