@@ -268,7 +268,8 @@ def service_files(
 def without_contents(service: Mapping[str, Any]) -> dict[str, Any]:
     """Return a service without what can have secrets: `files`, `settings`, its check, and the texts in its needs."""
     check = {"start_check": service["start_check"] | {"command": []}} if "start_check" in service else {}
-    return {**service, "files": [], "settings": {}, "needs": without_texts(service["needs"]), **check}
+    folders = [{"folder": name} for name in sorted({one.get("folder", "") for one in service["files"]} - {""})]
+    return {**service, "files": folders, "settings": {}, "needs": without_texts(service["needs"]), **check}
 
 
 def secret_clashes(services: list[dict[str, Any]], stored: Mapping[str, Any], needs: Mapping[str, Any]) -> list[str]:
