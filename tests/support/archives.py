@@ -43,7 +43,7 @@ def write(
             platform = {"os": "linux", "architecture": name}
             # Each archive has images that no registry has seen.
             rootfs = {"type": "layers", "diff_ids": [one["digest"] for one in layers]}
-            declared = {"config": {"Volumes": {one: {} for one in volumes}}} if volumes else {}
+            declared: dict[str, object] = {"config": {"Volumes": {one: {} for one in volumes}}} if volumes else {}
             config = add("config", {**platform, **declared, "author": str(file), "rootfs": rootfs})
             manifest = add("manifest", {"config": config, "layers": layers}, is_kept=name != lacking)
             return manifest | {"platform": platform}

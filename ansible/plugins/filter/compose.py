@@ -33,7 +33,7 @@ def _without_words(entry: Mapping[str, Any]) -> dict[str, Any]:
         words.update(zip(names, command, strict=True))
         return names
 
-    found = {key: named(value, key) if key in COMMANDS else value for key, value in entry.items()}
+    found: dict[str, Any] = {key: named(value, key) if key in COMMANDS else value for key, value in entry.items()}
     if isinstance(schedules := found.get("schedules"), list):
         found["schedules"] = [
             {**one, "command": named(one["command"], f"schedules.{one.get('name')}")}

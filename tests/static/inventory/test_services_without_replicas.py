@@ -11,7 +11,11 @@ from tests import ROOT
 from tests.static.inventory.conftest import Inventory, run_playbook
 
 SCALING = {"min": 1, "max": 2, "metrics": [{"name": "cpu", "target": 0.7}]}
-SERVICES = {"no": {"replicas": 0}, "usual": {}, "scaled": {"replicas": 0, "scaling": SCALING}}
+SERVICES: dict[str, dict[str, object]] = {
+    "no": {"replicas": 0},
+    "usual": {},
+    "scaled": {"replicas": 0, "scaling": SCALING},
+}
 
 
 def test_only_services_with_a_fixed_number_of_zero_are_named(tmp_path: Path) -> None:

@@ -4,10 +4,8 @@ import json
 from collections.abc import Iterator
 
 import pytest
-import yaml
 
 from freehold.dev.checks import BUILD
-from tests import ROOT
 from tests.load.bench import LOW_RATE
 from tests.support.commands import freehold
 from tests.support.needs import converge, variables_file
@@ -25,12 +23,9 @@ def is_limit(name: str) -> bool:
 
 @pytest.fixture
 def usual_limits(site: Site, variables: dict[str, object]) -> Iterator[None]:
-    """Replace the low limits of the other tests by those that `freehold init` sets."""
-    example = yaml.safe_load((ROOT / "inventories/example/group_vars/all/main.yml").read_text("utf-8"))
-    limits = {name: value for name, value in example.items() if is_limit(name)}
-    assert limits
+    """Replace the low limits of the other tests by the defaults."""
     others = {name: value for name, value in variables.items() if not is_limit(name)}
-    variables_file(site).write_text(json.dumps(others | limits), "utf-8")
+    variables_file(site).write_text(json.dumps(others), "utf-8")
     try:
         converge()
         yield

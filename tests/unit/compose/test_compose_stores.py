@@ -237,7 +237,7 @@ def test_a_setting_that_leaves_the_file_leaves_the_database(shop: Shop) -> None:
 
 
 def test_a_project_of_the_first_format_keeps_its_stores_and_volumes(shop: Shop) -> None:
-    def stored(key: str, store: str) -> dict[str, object]:
+    def stored(key, store):
         needs = {"postgres": {"name": f"shop-{store}", "owner": True}, "valkey": {"name": "shop-cache"}}
         return {"name": f"shop-{key}", "routes": [], "needs": needs, "volumes": ["shop-my-files:/a", "old-name:/b"]}
 

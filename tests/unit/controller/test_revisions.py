@@ -6,6 +6,7 @@ import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 from types import SimpleNamespace
+from typing import Any
 
 import pytest
 
@@ -162,7 +163,7 @@ def deploy(monkeypatch: pytest.MonkeyPatch):
         monkeypatch.setenv(paths.VARIABLE, str(one.top / one.name))
         projects = record.read(record.file_of("live"))
         entry = {"name": "a-web", "image": "a@1", **keys}
-        web = SimpleNamespace(name="a-web", entry=entry, secrets={}, other_secrets={})
+        web: Any = SimpleNamespace(name="a-web", entry=entry, other_secrets={})
         change = rollout.Change(Plan("a", [], projects.get("a", []), [web]), Inventory({}, projects=projects))
         monkeypatch.setattr(Revisions, "of", lambda _: one.revisions())
         monkeypatch.setattr(releases, "read", lambda _: releases.Record("node1", applied={"a": change.before}))

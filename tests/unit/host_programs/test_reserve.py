@@ -52,7 +52,8 @@ def test_a_pull_ends_at_the_reserve(tmp_path: Path, monkeypatch: pytest.MonkeyPa
 
 
 def test_only_the_volume_that_takes_the_reserve_is_stopped(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    free, stopped = [3000], []
+    free = [3000]
+    stopped: list[object] = []
 
     def grow(name: str, mb: int, *, left: int) -> None:
         with (tmp_path / name / "open/file").open("ab") as file:

@@ -70,7 +70,7 @@ def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Host:
 def test_one_pause_saves_all_volumes_of_a_service(host: Host, how: str) -> None:
     (host.folder / "tables/backed-up").touch()
     program.back_up(how)
-    assert (host.saved.keys(), host.pauses, host.is_paused) == (SERVICES.keys(), 1, False)
+    assert (set(host.saved), host.pauses, host.is_paused) == (set(SERVICES), 1, False)
     assert host.saved["log"] == host.saved["tables"]
 
 

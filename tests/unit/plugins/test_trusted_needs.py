@@ -46,7 +46,7 @@ def test_an_own_address_wins_only_with_trusted() -> None:
 
 
 def test_a_service_with_its_own_login_gets_only_the_variables_that_it_sets() -> None:
-    needs = {kind: need | {"accept": {}} for kind, need in TRUSTED.items()}
+    needs = {kind: {"trusted": True, "accept": {}} for kind in TRUSTED}
     assert given(service(needs=needs))["shop"]["replica"] == {"variables": {}, "files": []}
     found = given(service(needs=needs, settings={"USER": "{needs.postgres.user}"}))["shop"]
     assert found["one_off"]["variables"] == {"USER": "shop_owner"}

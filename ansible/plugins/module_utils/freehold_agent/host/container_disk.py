@@ -160,7 +160,9 @@ def set_variables(container: Configuration, files: list[dict[str, str]]) -> None
 
 def set_words(container: Configuration, files: list[dict[str, str]]) -> None:
     """Replace the names in the command by their words, which can have secrets."""
-    words = next((json.loads(base64.b64decode(file["base64"])) for file in files if file["path"] == WORDS), {})
+    words: dict[str, str] = next(
+        (json.loads(base64.b64decode(file["base64"])) for file in files if file["path"] == WORDS), {}
+    )
     container["process"]["args"] = [words.get(word, word) for word in container["process"]["args"]]
 
 
