@@ -17,9 +17,10 @@ _SUPERUSER = re.compile(
     r"\b(comment\s+on|alter)\s+extension\b|\bset\s+(local\s+)?role\b(?!\s*=)|session_replication_role|"
     r"\b(session|schema(\s+\S+){0,4})\s+authorization\b|\bdisable\s+trigger\s+all\b"
 )
-# The scripts run without the files next to them.
+# The scripts run without the files next to them, without the server's, and without a network.
 _OTHER_FILES = re.compile(
-    rf"(?m)^[^#\n-]*{INIT}|\b(pg_restore|dirname)\b|^\s*\\(ir?|include|copy)\s|\bpsql\b.{{0,300}}\s(-f|--file|<)[ =]"
+    rf"(?m)^[^#\n-]*{INIT}|\b(pg_restore|dirname)\b|^\s*\\(ir?|include|copy)\s|\bpsql\b.{{0,300}}\s(-f|--file|<)[ =]|"
+    r"\bPGDATA\b|/var/lib/postgresql|\b(postgresql|pg_hba)\.conf\b|^\s*(pg_ctl|curl|wget|apt|apt-get|apk|source)\s"
 )
 _ADMIN = re.compile(r"(?i)(?<![a-z])(POSTGRES|PG|DATABASE|DB)_(ADMIN|ROOT|SUPER)_?USER")
 _EXTENSION = re.compile(r"(?i)create\s+extension\s+(?:if\s+not\s+exists\s+)?\\?\"?([\w-]+)")
@@ -35,7 +36,7 @@ def scripts_of(service: Service) -> dict[str, bytes]:
         if mount.kind == "bind" and f"{mount.target}/".startswith(f"{INIT}/"):
             found += files.of_mount(service, mount)
     named = {one.path.removeprefix(f"{INIT}/"): one.content for one in found if one.path.startswith(f"{INIT}/")}
-    return {name: named[name] for name in sorted(named) if re.fullmatch(r"[^/]*\.(sh|sql(\.\w+)?)", name)}
+    return {name: named[name] for name in sorted(named) if re.fullmatch(r"[^/]*\.(sh|sql(\.(gz|xz|zst))?)", name)}
 
 
 def of_scripts(service: Service, scripts: dict[str, bytes]) -> Iterator[str]:
@@ -55,19 +56,23 @@ def of_scripts(service: Service, scripts: dict[str, bytes]) -> Iterator[str]:
         yield "its scripts are too large"
 
 
-def of_clients(clients: Sequence[Service], *, is_named: bool) -> Iterator[str]:
-    """Yield each reason why the clients need the container. `is_named` is whether the file names the database."""
+def of_clients(clients: Sequence[Service], *, is_named: bool, is_older: bool) -> Iterator[str]:
+    """Yield each reason why the clients need the container.
+
+    `is_named` is whether the file names the database, and `is_older` whether the platform has a newer version.
+    """
     for one in clients:
         # A variable without a value still shows what the program can do.
         variables = {
             name for name, value in (one.fields.pairs("environment") | one.environment).items() if value != "false"
         }
-        if one.program in known_images.WITH_OWN_DATABASES or _CREATES.search(
-            " ".join([*one.words("entrypoint"), *one.words("command"), *variables])
-        ):
+        command = " ".join(one.words("entrypoint") + one.words("command"))
+        if one.program in known_images.WITH_OWN_DATABASES or _CREATES.search(" ".join([command, *variables])):
             yield "the application creates its database itself"
-        if one.program in known_images.WITH_SUPERUSER or any(map(_ADMIN.search, variables)):
+        if one.program in known_images.WITH_SUPERUSER or any(map(_ADMIN.search, variables)) or "pg_dumpall" in command:
             yield "the application needs a superuser"
+        if is_older and ("pg_dump" in command or re.search("(postgres|pg).*backup", one.program)):
+            yield f"pg_dump in {one.key} would refuse a newer server"
         if re.search(r"(?m)^ +migrations_paths:", rails := _rails_databases(one)):
             yield "config/database.yml names several databases in it"
         elif rails and not is_named:
@@ -81,8 +86,11 @@ def databases(service: Service, clients: Sequence[Service]) -> set[str]:
         for name, value in one.environment.items():
             if service.is_named_in(name, value):
                 start = re.escape(re.sub("(?i)HOST(NAME)?$|SERVER$", "", name))
-                found |= set(re.findall(r"://(?:\S{0,500}@)?[\w.-]+(?::\d+)?/([\w-]+)", value))
-                names = (key for key in one.environment if re.fullmatch(f"(?i){start}(NAME|DB|DATABASE)", key))
+                found |= set(re.findall(r"://(?:\S{0,500}@)?[\w.-]+(?::\d+)?/([\w.-]+)", value))
+                found |= set(re.findall(r"(?i)(?:^|[;\s])(?:dbname|database)=([\w.-]+)", value))
+                names = (
+                    key for key in one.environment if re.fullmatch(f"(?i){start}(NAME|(DB|DATABASE)(_?NAME)?)", key)
+                )
                 found |= {one.environment[key] for key in names} - {""}
     return found
 

@@ -125,8 +125,8 @@ def _prepare(project: Project, document: Document, declared: Mapping[str, Declar
 
 def _questions(plan: Plan) -> list[str]:
     replaced = [
-        f"Give {one.service.key} failover and backups, with the platform's {TITLES[one.kind]}? {LIMITS[one.kind]} To "
-        "keep the container, set `x-freehold: {replace: false}`."
+        f"Give {one.service.key} failover and backups, with the platform's {TITLES[one.kind]}? It starts empty. "
+        f"{LIMITS[one.kind]} To keep the container, set `x-freehold: {{replace: false}}`."
         for one in plan.new_stores
     ]
     replaced += [

@@ -2,13 +2,12 @@
 
 import math
 import re
-import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 from zoneinfo import available_timezones
 
-from freehold.compose import files, mounts
+from freehold.compose import binds, files, mounts, store_words
 from freehold.compose.service import Service
 from freehold.model.needs.postgres import ISOLATIONS
 
@@ -32,12 +31,13 @@ _MAKERS = (
 _PLAIN_TAG = (
     r"(v|r|pg|rc|beta)?[\d.]*|latest|(alpine|debian|ubi|pgvector|postgis)[\d.]*|buster|bullseye|bookworm|trixie"
 )
+# Folders for data. A file in one of them, such as postgresql.conf, could change the server.
 _MOUNTS = (
-    rf"(/var/lib/(postgresql|redis)|/data|/bitnami|/backups?|/dumps?|/run/secrets|{INIT})(/.*)?|"
-    r"/etc/(localtime|timezone)|/dev/shm"
+    r"(/var/lib/(postgresql|redis)|/data)(/[\w-]+)*|/bitnami(/\w+(/data)?)?|"
+    rf"(/backups?|/dumps?|/run/secrets|{INIT})(/.*)?|/etc/(localtime|timezone)|/dev/shm"
 )
 # A server reads no other variables than these, so it ignores the others in a file that it shares with its clients.
-_OF_SERVERS = r"(PG|POSTG|REDIS|VALKEY|LC_|LANG|LD_).*"
+_OF_SERVERS = {"postgres": r"(PG(?!_|ADMIN|BOUNCER)|POSTG|LC_|LANG|LD_).*", "valkey": r"(REDIS|VALKEY|LC_|LD_).*"}
 _VARIABLES = {
     "postgres": r"POSTGRES(QL)?_((USER(NAME)?|PASSWORD|DB|DATABASE)(_FILE)?|HOST(NAME)?|SERVER|PORT|UR[LI])|"
     r"POSTGRES_(HOST_AUTH_METHOD|INITDB_ARGS)|PG(DATA|USER|PASSWORD|DATABASE|HOST|TZ|PORT)|TZ|LANG",
@@ -49,13 +49,17 @@ _POSTGRES = (
     r"default_statistics_target|max_(worker|parallel)_\w+|log\w+|listen_addresses|fsync|synchronous_commit|track_\w+|"
     r"full_page_writes|wal_compression|autovacuum\w*|pg_stat_statements\.\w+|password_encryption) .*|"
     r"port 5432|wal_level (replica|minimal)|shared_preload_libraries (pg_stat_statements)?|"
-    r"(data-checksums|k|auth(-host|-local)?) .*|(encoding|e) utf-?8"
+    r"(data_checksums|k|auth(_host|_local)?) .*|(encoding|e) utf-?8"
 )
 _VALKEY = (
     r"(appendonly|save|loglevel|logfile|bind|protected-mode|dir|dbfilename|appendfilename|tcp-\w+|rdb\w+|daemonize|"
     r"stop-writes-on-bgsave-error|io-threads|auto-aof-\S+|maxmemory-samples) .*|port 6379|timeout 0|"
     r"appendfsync (everysec|no)|databases (1[0-6]|\d)|notify-keyspace-events |locale-collate |cluster-enabled no"
 )
+_REPLICAS = {
+    "postgres": r"pg_basebackup|POSTGRES(QL)?_REPLICATION_MODE",
+    "valkey": r"--(replicaof|slaveof|sentinel)\b|(redis|valkey)-sentinel|(REDIS|VALKEY)_REPLICATION_MODE",
+}
 _LOCALES = {"c": "C", "posix": "C", "c.utf8": "C.UTF-8", "en_us.utf8": "en_US.UTF-8"}
 _UNITS = {"": 1, "b": 1, "k": 10**3, "kb": 2**10, "m": 10**6, "mb": 2**20, "g": 10**9, "gb": 2**30}
 
@@ -66,6 +70,7 @@ class Server:
 
     service: Service
     kind: str
+    clients: list[Service] = field(default_factory=list)
     options: dict[str, Any] = field(default_factory=dict)
     differences: list[str] = field(default_factory=list)
     # The mounted files that were read as its settings.
@@ -80,7 +85,7 @@ class Server:
                 found += [one for one in files.of_mount(self.service, mount) if one.path == path]
         self.read_files.add(path)
         if not found:
-            self.differences.append(f"it reads {path}, which the file does not mount")
+            self.differences.append("it reads a file that it does not mount")
         return found[-1].content.decode(errors="replace") if found else ""
 
     def variable(self, *names: str) -> str:
@@ -97,28 +102,12 @@ class Server:
         """Return the words that the server's program gets."""
         words = self.service.words("entrypoint") + self.service.words("command")
         if len(words) == 3 and re.fullmatch(r"(/(usr/)?bin/)?(ba)?sh -e?c", " ".join(words[:2])):
-            words = self._of_script(words[2])
+            found = store_words.of_script(words[2], self.service.environment, self.file)
+            self.differences += ["a script starts it"] * (found is None)
+            words = found or []
         for program in ("exec", r"(\S*/)?docker-entrypoint\.sh", r"(\S*/)?(postgres|(redis|valkey)-server)"):
             words = words[1:] if words and re.fullmatch(program, words[0]) else words
         return words
-
-    def _of_script(self, script: str) -> list[str]:
-        """Return the words of a script that is one command, with the values of its variables."""
-
-        def value(found: re.Match[str]) -> str:
-            return (
-                self.file(found[3]).rstrip("\n") if found[3] else self.service.environment.get(found[1] or found[2], "")
-            )
-
-        filled = r"\$(\w+)|\$\{(\w+)(?::?\?[^}]*)?\}|\$\(cat (/[\w./-]+)\)"
-        if re.search(r"[$`;&|<>\n]|'[^']*\0", re.sub(filled, "\0", script.replace("\\\n", " ").strip())):
-            self.differences.append("a script starts it")
-            return []
-        try:
-            return [re.sub(filled, value, word) for word in shlex.split(script.replace("\\\n", " "))]
-        except ValueError:
-            self.differences.append("a script starts it")
-            return []
 
     def refuse_unknown(self, settings: dict[str, str], harmless: str) -> None:
         """Add a difference for each setting that does not match a pattern."""
@@ -127,21 +116,37 @@ class Server:
         self.differences += [f"it sets {name}" if name else "it has a command of its own" for name in unknown]
 
 
-def read(service: Service, kind: str, clients: Sequence[Service], postgres_version: int) -> Server:
+def read(service: Service, kind: str, others: Sequence[Service], postgres_version: int) -> Server:
     """Return the server of a service with the image of a PostgreSQL or a Valkey."""
-    server = Server(service, kind)
+    server = Server(service, kind, [one for one in others if one.networks & service.networks])
     server.differences += _of_image(service, NEWEST | {"": str(postgres_version)})
     (_postgres if kind == "postgres" else _valkey)(server)
     for name, value in service.environment.items():
-        is_for_clients = not re.fullmatch(_OF_SERVERS, name) and any(
-            one.environment.get(name) == value for one in clients
+        is_for_clients = not re.fullmatch(_OF_SERVERS[kind], name) and any(
+            one.environment.get(name) == value for one in server.clients
         )
         if not is_for_clients and not re.fullmatch(_VARIABLES[kind], name):
             server.differences.append(f"it has the variable {name}")
-    known = {*server.read_files, service.environment.get("PGDATA", "").rstrip("/")}
-    targets = [one.target for one in mounts.of(service)] + [one.path for one in files.of_configs(service)]
-    server.differences += [f"it mounts {one}" for one in targets if one not in known and not re.fullmatch(_MOUNTS, one)]
+    server.differences += _of_mounts(server, others)
+    for one in server.clients:
+        words = " ".join([*one.words("entrypoint"), *one.words("command"), *one.environment])
+        if re.search(_REPLICAS[kind], words):
+            server.differences.append(f"{one.key} replicates it")
     return server
+
+
+def _of_mounts(server: Server, others: Sequence[Service]) -> Iterator[str]:
+    service = server.service
+    own = [one for one in mounts.of(service) if one.kind != "tmpfs"]
+    for target in [one.target for one in own] + [one.path for one in files.of_configs(service)]:
+        has_data = f"{service.environment.get('PGDATA', '')}/".startswith(f"{target}/")
+        if not (has_data or target in server.read_files or re.fullmatch(_MOUNTS, target)):
+            yield f"it mounts {target}"
+    # A backup would find the folder empty, and scripts that a job writes there would never run.
+    written = {one.source for one in own if one.kind == "volume" or binds.is_data(service, one)} - {""}
+    for one in others:
+        if any(mount.source in written for mount in mounts.of(one)):
+            yield f"{one.key} also mounts its volume"
 
 
 def _tag(service: Service) -> str:
@@ -153,42 +158,34 @@ def _of_image(service: Service, newest: dict[str, str]) -> Iterator[str]:
     is_registry = "." in maker or ":" in maker
     if not (is_registry or maker in _MAKERS) or not all(re.fullmatch(_PLAIN_TAG, one) for one in tag.split("-")):
         yield "its image may have extensions of its own"
-    most = newest.get(service.program, newest[""])
-    found = re.search(r"(?:^|-)pg(\d+)", tag) or re.match(r"(\d+(?:\.\d+)?)", tag * (service.program != "pgvector"))
-    # A tag such as 7 means the last version that starts with it.
-    version = (
-        [*map(int, found[1].split(".")), 1 if (service.program, tag[:1]) == ("valkey", "8") else 99] if found else []
-    )
-    if not version or version[: most.count(".") + 1] > [*map(int, most.split("."))]:
+    most, found = newest.get(service.program, newest[""]), version(service)
+    if not found or found[: most.count(".") + 1] > [*map(int, most.split("."))]:
         yield f"the tag {tag or 'latest'} is newer than {most}"
 
 
-def _options(words: Sequence[str], dashes: str = "--?") -> dict[str, str]:
-    """Return options such as `--name value` and `--name=value`. Words before the first one have an empty name."""
-    found: list[tuple[str, list[str]]] = [("", [])]
-    for word in words:
-        if option := re.fullmatch(rf"(?s){dashes}([A-Za-z][\w.-]*)(?:[= ](.*))?", word):
-            found.append((option[1].lower(), [] if option[2] is None else [option[2]]))
-        else:
-            found[-1][1].append(word)
-    pairs = ((name, " ".join(values)) for name, values in found if name or values)
-    # PostgreSQL's short options.
-    split = (
-        value.partition("=")[::2] if name == "c" else ("port" if name == "p" else name, value) for name, value in pairs
-    )
-    return {name.strip().lower(): value for name, value in split}
+def version(service: Service) -> list[int]:
+    """Return the version in the tag of its image, or nothing. A tag such as 7 means the last one that starts so."""
+    tag = _tag(service)
+    found = re.search(r"(?:^|-)pg(\d+)", tag) or re.match(r"(\d+(?:\.\d+)?)", tag * (service.program != "pgvector"))
+    return [*map(int, found[1].split(".")), 1 if (service.program, tag[:1]) == ("valkey", "8") else 99] if found else []
 
 
 def _postgres(server: Server) -> None:
     service, variable = server.service, server.variable
-    user = variable("POSTGRES_USER", "POSTGRESQL_USERNAME") or "postgres"
-    login = {"database": variable("POSTGRES_DB", "POSTGRESQL_DATABASE") or user}
-    password = variable("POSTGRES_PASSWORD", "POSTGRESQL_PASSWORD")
+    # Only the images with this name, such as Bitnami's, read the other spellings.
+    has_more = "postgresql" in service.program
+
+    def given(*ends: str) -> str:
+        names = [f"{start}_{end}" for start in ("POSTGRES", "POSTGRESQL") for end in ends]
+        return variable(*(names if has_more else names[:1]))
+
+    user = given("USER", "USERNAME") or "postgres"
+    login = {"database": given("DB", "DATABASE") or ("postgres" if has_more else user)}
+    password = given("PASSWORD").partition("\n")[0].rstrip("\r")  # initdb reads one line
     if password and variable("POSTGRES_HOST_AUTH_METHOD") != "trust":
         login |= {"user": user, "password": password}
-    settings = {name.replace("-", "_"): value for name, value in _options(server.arguments()).items()}
-    settings = {"port": variable("PGPORT") or "5432"} | settings
-    first = _options(variable("POSTGRES_INITDB_ARGS").replace("'", "").replace('"', "").split())
+    settings = {"port": variable("PGPORT") or "5432"} | store_words.postgres_options(server.arguments())
+    first = store_words.postgres_options(variable("POSTGRES_INITDB_ARGS").replace("'", "").replace('"', "").split())
     zone = settings.pop("timezone", variable("TZ")).strip("'")
     isolation = settings.pop("default_transaction_isolation", "").strip("'").lower()
     chosen = {
@@ -207,7 +204,7 @@ def _postgres(server: Server) -> None:
 def _locale(server: Server, first: dict[str, str]) -> str:
     """Return how a new database sorts, and take the options for that out of those of initdb."""
     usual = first.pop("locale", server.variable("LANG") or "en_US.utf8")
-    names = {first.pop(part, usual).lower().replace("-", "") for part in ("lc-collate", "lc-ctype")}
+    names = {first.pop(part, usual).lower().replace("-", "") for part in ("lc_collate", "lc_ctype")}
     if len(names) > 1 or not names <= _LOCALES.keys():
         server.differences.append("it has a locale of its own")
         return ""
@@ -217,13 +214,11 @@ def _locale(server: Server, first: dict[str, str]) -> str:
 
 
 def _valkey(server: Server) -> None:
-    settings = _options(server.arguments(), "--")
-    if settings.get("", "").endswith(".conf"):
-        lines = (line.strip() for line in server.file(settings.pop("")).splitlines())
-        pairs = ([*line.split(None, 1), ""] for line in lines if line and not line.startswith("#"))
-        settings = {
-            name.lower(): re.sub(r"""^(['"])([^\\]*)\1$""", r"\2", value) for name, value, *_ in pairs
-        } | settings
+    given = store_words.valkey_options(server.arguments())
+    if (file := given.get("") or "").endswith(".conf"):
+        given = store_words.valkey_lines(server.file(file)) | {name: given[name] for name in given if name}
+    server.differences += [f"it sets {name}" for name, value in given.items() if value is None]
+    settings = {name: value for name, value in given.items() if value is not None}
     is_bitnami = "bitnami" in server.service.fields.text("image")
     password = settings.pop("requirepass", server.variable("REDIS_PASSWORD", "VALKEY_PASSWORD") * is_bitnami)
     server.options["accept"] = {"password": password} if password else {}

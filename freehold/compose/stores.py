@@ -61,12 +61,15 @@ def _share_clients(one: Service, other: Service, project: Project) -> bool:
 def _server(service: Service, kind: str, project: Project) -> Server:
     if kind == "rabbitmq":
         return Server(service, kind, differences=["its clients need no TLS, and its queues are no quorum queues"])
-    clients = [one for one in project.active.values() if one is not service and one.networks & service.networks]
-    server = store_settings.read(service, kind, clients, project.inventory.postgres_version)
+    others, platform = (
+        [one for one in project.active.values() if one is not service],
+        project.inventory.postgres_version,
+    )
+    server = store_settings.read(service, kind, others, platform)
     server.options["trusted"] = True
     if kind == "postgres":
         scripts, login = database_use.scripts_of(service), server.options["accept"]
-        named = database_use.databases(service, clients)
+        named = database_use.databases(service, server.clients)
         # Each server has `postgres`. Another one is created by the application.
         if len(named) == 1 and login["database"] == "postgres":
             (login["database"],) = named
@@ -75,7 +78,9 @@ def _server(service: Service, kind: str, project: Project) -> Server:
         is_named = bool(named or server.variable("POSTGRES_DB"))
         server.differences += [
             *database_use.of_scripts(service, scripts),
-            *database_use.of_clients(clients, is_named=is_named),
+            *database_use.of_clients(
+                server.clients, is_named=is_named, is_older=store_settings.version(service) < [platform]
+            ),
         ]
         init = [{"name": name, "content": content.decode(errors="replace")} for name, content in scripts.items()]
         server.options |= {"init": init} if init else {}
