@@ -48,17 +48,17 @@ def fill(project: Project) -> None:
     volumes.fill(project)
     web.fill(project, proxied)
     checks.fill(project)
-    for one in project.applications:
-        _complete(one, project)
+    for one, after in jobs.order(project).items():
+        _complete(one, project, after)
 
 
-def _complete(service: Service, project: Project) -> None:
+def _complete(service: Service, project: Project, after: list[str]) -> None:
     used = stores.connect(service, project)
     optional = {
         "needs": extension.needs(service, used),
         "aliases": {store.kind: store.service.hosts for store in used if store.kind != "rabbitmq"},
         "calls": calls.of(service, project),
-        "after": jobs.after(service, project),
+        "after": after,
         # The project's own code is rolled back as it is with the platform's database. Other programs may not cope.
         "take_back": bool(service.entry.get("volumes") and service.source.context and not _is_store(service)),
         "settings": settings.split(service, project.inventory),

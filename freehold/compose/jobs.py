@@ -1,7 +1,7 @@
 """Find the services that end, and the order in which services start."""
 
 import re
-from collections.abc import Collection
+from collections.abc import Collection, Mapping, Sequence
 
 from freehold.compose import known_images
 from freehold.compose.project import Project
@@ -136,40 +136,42 @@ def _ends(service: Service) -> bool:
     return not service.previous or service.previous.get("kind") == "job" or bool(is_named and restart)
 
 
-def after(service: Service, project: Project) -> list[str]:
-    """Return the services that must be ready first, or as jobs must have ended."""
-    found = [one for one in _awaited(service, project) if one is not service]
-    if not service.is_job:
+def order(project: Project) -> dict[Service, list[str]]:
+    """Return for each service those that must be ready first, or as jobs must have ended."""
+    every = project.applications
+    given = {one: [other for other in every if other.key in one.dependencies] for one in every}
+    stores = {one: _reached(one, given) for one in every if _is_store(one)}
+    awaited = {one: given[one] + _awaited_stores(one, stores) for one in every}
+    # A job that awaits a service with its image has to come after that.
+    early = [
+        job
+        for job in every
+        if job.is_job and not any(one.source == job.source and not one.is_job for one in _reached(job, awaited))
+    ]
+    for one in (one for one in every if not one.is_job):
         # Compose starts them together, and the program waits or fails until the job has prepared its data.
-        alike = [one for one in project.applications if one.is_job and one.source == service.source]
-        found += [one for one in alike if not _waits_for_its_image(one, project)]
-    return list(dict.fromkeys(one.name for one in found))
+        awaited[one] += [job for job in early if job.source == one.source]
+    return {one: list(dict.fromkeys(other.name for other in awaited[one] if other is not one)) for one in every}
 
 
-def _awaited(service: Service, project: Project) -> list[Service]:
-    """Return those in `depends_on`. A job also awaits the stores, since under Compose they start next to it."""
-    found = [one for one in project.applications if one.key in service.dependencies]
-    stores = [one for one in project.applications if service.is_job and not one.is_job and _is_store(one)]
-    stores = [one for one in stores if one.networks & service.networks]
+def _awaited_stores(job: Service, stores: Mapping[Service, set[Service]]) -> list[Service]:
+    """Return the stores that a job awaits, since under Compose they start next to it. Each has those before it."""
+    if not job.is_job:
+        return []
     # A store may wait for jobs, such as one that prepares its volume. These must not wait for it in turn.
-    before = {one: _dependencies(one, project) for one in project.applications if stores and _is_store(one)}
-    is_early = any(service in others for others in before.values())
-    return found + [
-        one for one in stores if not before[one] or (not is_early and all(other.is_job for other in before[one]))
+    is_early = any(job in before for before in stores.values())
+    return [
+        one
+        for one, before in stores.items()
+        if not one.is_job and one.networks & job.networks
+        if not before or (not is_early and all(other.is_job for other in before))
     ]
 
 
-def _dependencies(service: Service, project: Project) -> list[Service]:
-    """Return those in its `depends_on`, in theirs, and so on."""
-    reached = [service]
-    for one in reached:
-        reached += [other for other in project.applications if other.key in one.dependencies and other not in reached]
-    return reached[1:]
-
-
-def _waits_for_its_image(job: Service, project: Project) -> bool:
-    """Return whether a job awaits a service with its image that is no job. It then has to come after that."""
-    reached = [job]
-    for one in reached:
-        reached += [other for other in _awaited(one, project) if other not in reached]
-    return any(one.source == job.source and not one.is_job for one in reached)
+def _reached(service: Service, awaited: Mapping[Service, Sequence[Service]]) -> set[Service]:
+    """Return the other services that it awaits, those that these await, and so on."""
+    found, rest = {service}, [service]
+    while rest:
+        rest += (new := set(awaited[rest.pop()]) - found)
+        found |= new
+    return found - {service}
