@@ -38,14 +38,17 @@ def choose(project: Project, free: Sequence[Service]) -> Service | None:
 def _check_local(service: Service, project: Project) -> None:
     """Let a port on one address of the host become public unasked only if nothing else can be the application."""
     others = [one for one in project.applications if one is not service and _may_be_opened(one, service, project)]
-    if not others and not has_https(service):
-        return
     text = "Compose offers its port only on one address of the host"
+    question = [f"Make {service.key} public? {text}."] * (not service.previous.get("routes"))
+    if not others and not has_https(service):
+        # Next to an open port, such as that of a VPN, this one can be for administrators.
+        service.questions += question * any(not port.is_local for port in ports.published(service))
+        return
     # Such a file expects a proxy on the host. A rival has a port that the file does not publish.
     is_named = re.fullmatch(f"web|{NAMES[3]}", service.key) or f"-{slug(service.key)}-" in f"-{service.project}-"
     rivals = [one for one in others if "port" in one.entry and not _http(one) and one.key not in service.dependencies]
     if is_named and not rivals and not any(has_https(one) or is_open(one) for one in (service, *others)):
-        service.questions += [f"Make {service.key} public? {text}."] * (not service.previous.get("routes"))
+        service.questions += question
         return
     host = f"host: {project.domain}, " * bool(project.domain)
     service.problems.append(

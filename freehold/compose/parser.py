@@ -154,6 +154,7 @@ class Parser:
     def _run(self, files: Sequence[Path], empty: Path, *options: str, seconds: int = MAX_CPU_SECONDS) -> dict[str, Any]:
         command = [
             *(str(program.path()), f"--project-name={self.project}", "--profile=*"),
+            "--all-resources",  # otherwise it drops the network `default` as unused, also if that is internal
             *(f"--env-file={file}" for file in [*reversed(self.dotenv)] or [Path(os.devnull)]),
             *(f"--file={file}" for file in files),
             # The plan has its own checks of dependencies, and its own defaults.

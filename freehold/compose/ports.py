@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from freehold.compose import known_images, program_keys
+from freehold.compose.fields import Fields
 from freehold.compose.service import Service
 
 # SSH, mail, DNS, TLS, LDAP, databases, brokers and debuggers.
@@ -37,11 +38,14 @@ class Port:
 
 def published(service: Service) -> list[Port]:
     """Return its `ports`."""
-    found = []
+    declared = Fields(service.document.content, "").below("networks")
+    networks = [declared.below(name) for name in service.networks]
+    usual = "".join(one.below("driver_opts").text("com.docker.network.bridge.host_binding_ipv4") for one in networks)
+    is_internal, found = all(one.flag("internal") for one in networks), []
     for one in service.fields.each("ports"):
         if not 0 < (number := int(one.number("target"))) < 2**16:
             raise service.fields.wrong("ports", "a list of ports such as 8080:80")
-        is_local = bool(one.text("host_ip").strip("0.:[]"))
+        is_local = is_internal or bool((one.text("host_ip") or usual).strip("0.:[]"))
         found.append(Port(number, one.text("published"), one.text("protocol") or "tcp", is_local))
     # A port that is also open for UDP belongs to another protocol, except for HTTP/3.
     udp, tcp = ({one.number for one in found if one.protocol == name} for name in ("udp", "tcp"))
@@ -57,6 +61,8 @@ def of_http(service: Service) -> int:
     ports = [one for one in published(service) if one.may_be_http]
     ports.sort(key=lambda one: (one.is_local, one.outside != "80", one.number != checked, one.number not in USUAL))
     exposed = [int(found[0]) for text in service.fields.texts("expose") if (found := re.match("[0-9]{1,5}", text))]
+    # Beside the ports that the file names, another one is likely for monitoring or administration.
+    checked *= checked in (*USUAL, *exposed) or not (exposed or published(service))
     return next(
         (one for one in (*(port.number for port in ports), checked, *exposed) if one and one not in NOT_HTTP), 0
     )
