@@ -65,7 +65,9 @@ def _identity(service: Service, mount: Mount) -> str:
 def _candidates(service: Service, mount: Mount, project: Project) -> tuple[str, str]:
     """Return the usual name of a volume, and the one for when that is taken."""
     plain, checksum = _plain(service, mount, project), hashlib.sha256(_identity(service, mount).encode()).hexdigest()
-    return plain, short_name(project.name, plain.removeprefix(f"{project.name}-"), checksum[:6])
+    other = short_name(project.name, plain.removeprefix(f"{project.name}-"), checksum[:6])
+    # Nothing remains of a name in another script than Latin.
+    return (other if plain == project.name and plain not in known(project) else plain), other
 
 
 def _plain(service: Service, mount: Mount, project: Project) -> str:

@@ -25,16 +25,29 @@ def fill(project: Project) -> None:
         one.entry.setdefault("volumes", []).append(f"{names[one, mount]}:{mount.target}{':ro' * mount.is_read_only}")
         if names[one, mount] not in existing and (one, mount) in found:
             _report_new(one, mount)
-    for one, mount in found:
-        outer = [
-            (other, each) for other, each in found if each.source in data and mount.source.startswith(f"{each.source}/")
-        ]
-        if mount.source in data and any(other is not one for other, _ in outer):
+    kept = [(one, mount) for one, mount in found if mount.source in data]
+    for one, mount in kept:
+        if any(other is not one and mount.source.startswith(f"{each.source}/") for other, each in kept):
             one.problems.append(
                 f"volumes: {mounts.shown(one, mount)} is inside a folder that another service mounts, but each becomes "
                 "a volume of its own. Mount the same folder in both."
             )
+    for one in (one for one in project.applications if not one.previous):
+        _check_lent(one, project, uses)
     _place(project)
+
+
+def _check_lent(service: Service, project: Project, uses: Sequence[volume_names.Use]) -> None:
+    """Stop if `volumes_from` would share nothing, or a volume without a name, which each service gets for itself."""
+    for key in (text.split(":")[0] for text in service.fields.texts("volumes_from")):
+        lender = next((one for one in project.services if one.key == key), None)
+        lent = mounts.of(lender) if lender and not lender.fields.texts("volumes_from") else []
+        if not lent or any(
+            not each.source and (one is lender or each in lent) for one, each in uses if one in (lender, service)
+        ):
+            service.problems.append(
+                f"volumes_from: it would not get all the files of {key}. Mount a named volume in both services instead."
+            )
 
 
 def _fill(service: Service, project: Project, data: set[str]) -> list[Mount]:
@@ -158,11 +171,14 @@ def _report_new(service: Service, mount: Mount) -> None:
 def _place(project: Project) -> None:
     """Give the same group to services that share a volume, and report what a new volume means."""
     names = {one: {item.partition(":")[0] for item in one.entry.get("volumes", [])} for one in project.applications}
+    chosen_by: dict[Service, list[str]] = {}
     for service in (one for one in names if names[one]):
-        sharing = [service]
-        for one in sharing:
-            sharing += [other for other in names if names[other] & names[one] and other not in sharing]
-        chosen = sorted({one.extension.text("hosts") for one in sharing} - {""})
+        if service not in chosen_by:
+            sharing = [service]
+            for one in sharing:
+                sharing += [other for other in names if names[other] & names[one] and other not in sharing]
+            chosen_by |= dict.fromkeys(sharing, sorted({one.extension.text("hosts") for one in sharing} - {""}))
+        chosen = chosen_by[service]
         group = service.extension.text("hosts") or next(iter(chosen), GROUP)
         service.entry |= {"hosts": group} if chosen else {}
         if (hosts := project.inventory.groups.get(group, 0)) != 1:

@@ -28,7 +28,10 @@ volumes: {data: {name: shop-data}}
 configs: {motd: {content: a}}
 secrets: {token: {file: a.env}}
 services:
-  db: {image: 'postgres:17', x-freehold: {connections: "5"}}
+  db:
+    image: postgres:17
+    volumes: [{type: bind, source: /etc/localtime, target: /etc/localtime}]
+    x-freehold: {connections: "5"}
   web:
     image: app
     build: {context: ., dockerfile: Dockerfile, args: {A: a}, target: a, network: host, pull: "no", no_cache: "no"}
