@@ -11,7 +11,7 @@ from freehold.compose.document import Document
 from freehold.compose.fields import Fields
 
 EXTENSION = "x-freehold"
-ONLY_LOCAL = "move it to a file that you do not deploy"
+ONLY_LOCAL = "remove it. To leave the service out, set `x-freehold: {skip: true}`"
 HOST = re.compile(r"(.*?)(?:HOST(?:NAME)?|SERVER|ADDR(?:ESS)?|ENDPOINT|UPSTREAM)", re.IGNORECASE)
 
 
@@ -141,14 +141,14 @@ class Service:
         """Return the services that must have ended before it starts."""
         return [key for key, condition in self.dependencies.items() if condition == "service_completed_successfully"]
 
-    @property
+    @cached_property
     def networks(self) -> set[str]:
         """Return the networks that it is on."""
         return set(self.fields.texts("networks")) or {"default"}
 
     def is_named_in(self, name: str, value: str) -> bool:
         """Return whether a variable or a command has its address."""
-        if re.search("ALLOWED|ORIGIN|NO_PROXY|IMAGE", name.upper()):
+        if not any(map(value.__contains__, self.hosts)) or re.search("ALLOWED|ORIGIN|NO_PROXY|IMAGE", name.upper()):
             return False
         if value in self.hosts:
             return bool(HOST.fullmatch(name))
