@@ -141,7 +141,8 @@ def _questions(plan: Plan) -> list[str]:
         for one in plan.applications
         if one.name in needs and not one.previous
     ]
-    own = dict.fromkeys(question for one in plan.applications for question in one.questions)
+    asking = (*plan.applications, *(store.service for store in plan.replaced))
+    own = dict.fromkeys(question for one in asking for question in one.questions)
     return [
         *replaced,
         *emptied,

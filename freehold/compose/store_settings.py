@@ -160,7 +160,9 @@ def _of_image(service: Service, newest: dict[str, str]) -> Iterator[str]:
         yield "its image may have extensions of its own"
     most, found = newest.get(service.program, newest[""]), version(service)
     if not found or found[: most.count(".") + 1] > [*map(int, most.split("."))]:
-        yield f"the tag {tag or 'latest'} is newer than {most}"
+        yield (
+            f"the tag {tag} is newer than {most}" if found else f"without a version in its tag, it is newer than {most}"
+        )
 
 
 def version(service: Service) -> list[int]:

@@ -92,21 +92,24 @@ def _store(server: Server, project: Project) -> Store:
     service.outcome = f"replaced by the platform's {TITLES[kind]}, as {service.name}"
     options = {"name": service.name} | server.options
     if kind == "postgres":
-        options = _of_earlier_database(service, project) | options | _database(server, project)
+        options |= _settings(server, project) | _database(server, project)
     if server.differences and kind != "rabbitmq":
         service.notes.append(f"The platform's {TITLES[kind]} differs: {'; '.join(dict.fromkeys(server.differences))}.")
     return Store(service, kind, options)
 
 
-def _of_earlier_database(service: Service, project: Project) -> dict[str, Any]:
-    """Return the usual values for the settings of the last deploy, because the database would keep those."""
-    given = {
-        key
-        for one in project.previous
-        if (need := one.get("needs", {}).get("postgres", {})).get("name") == service.name
-        for key in need
-    }
-    return {key: value for key, value in (("time_zone", "UTC"), ("isolation", "read committed")) if key in given}
+def _settings(server: Server, project: Project) -> dict[str, Any]:
+    """Return the usual value for each setting that only the last deploy had. Ask before the time zone changes."""
+    service, needs = server.service, (one.get("needs", {}).get("postgres", {}) for one in project.previous)
+    before = next((need for need in needs if need.get("name") == service.name), {})
+    old, new = (one.get("time_zone", "UTC").removeprefix("Etc/") for one in (before, server.options))
+    if before and old != new:
+        service.questions.append(
+            f"Change the time zone of {service.key} from {old} to {new}? New rows then get other times than the "
+            "existing ones, in columns without a zone."
+        )
+    usual = {"time_zone": "UTC", "isolation": "read committed"}
+    return {key: value for key, value in usual.items() if key in before and key not in server.options}
 
 
 def _database(server: Server, project: Project) -> dict[str, str]:

@@ -111,7 +111,7 @@ def test_a_replaced_store_is_set_up_as_its_container(shop: Shop, store: str, kin
         (INIT, "", "pg_restore -d a /dump", "needs other files"),
         pytest.param(INIT, "", "true\n" * 2**18, "too large", id="large"),
         (f"{PG}, environment: [POSTGRES_INITDB_ARGS=--locale=sv_SE]", "", "", "locale of its own"),
-        ("image: postgres", "", "", "latest is newer than 17"),
+        ("image: postgres", "", "", "without a version in its tag"),
         ("image: 'postgres:18-alpine'", "", "", "newer than 17"),
         ("image: 'pgvector/pgvector:pg18'", "", "", "newer than 17"),
         ("image: 'redis:7-alpine'", "", "", "newer than 7.2"),
@@ -233,7 +233,9 @@ def test_a_database_keeps_its_first_name_also_after_a_removal(shop: Shop) -> Non
 
 def test_a_setting_that_leaves_the_file_leaves_the_database(shop: Shop) -> None:
     named(shop, "TZ=Asia/Tokyo")
-    assert shop.entries(f"web: {{image: app}}, db: {{{PG}}}")["web"]["needs"]["postgres"]["time_zone"] == "UTC"
+    plan = shop.plan(f"web: {{image: app}}, db: {{{PG}}}")
+    assert entries(plan)["web"]["needs"]["postgres"]["time_zone"] == "UTC"
+    assert "from Asia/Tokyo to UTC?" in said(plan, "question")
 
 
 def test_a_project_of_the_first_format_keeps_its_stores_and_volumes(shop: Shop) -> None:
