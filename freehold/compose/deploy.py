@@ -53,7 +53,9 @@ def run(inventory: str, places: Sequence[Path], *, domain: str = "", check: bool
         _ask(plan.questions)
     state = resolved.platform(inventory).state
     with locked(state / f"compose/.{plan.project}.lock"):
-        saved = _publish_images(inventory, plan, state)
+        saved, doubts = _publish_images(inventory, plan, state)
+        if not yes:
+            _ask(doubts)
         first, plan = plan, make(files, known, domain, {key: image.declared for key, image in saved.items()})
         if report.differs(first, plan):
             print("The images declare volumes or ports, which change the plan.")
@@ -106,8 +108,8 @@ def _ask(questions: Sequence[str]) -> None:
             raise UserError("Nothing is changed. See docs/how-to/compose.md for your choices.")
 
 
-def _publish_images(inventory: str, plan: Plan, state: Path) -> dict[str, images.Image]:
-    """Return the image of each service, once the registries have it."""
+def _publish_images(inventory: str, plan: Plan, state: Path) -> tuple[dict[str, images.Image], list[str]]:
+    """Return the image of each service, once the registries have it, and the questions about them."""
     try:
         return _build_and_push(inventory, plan, state)
     except registries.NotInstalledError as error:
@@ -116,12 +118,12 @@ def _publish_images(inventory: str, plan: Plan, state: Path) -> dict[str, images
     return _build_and_push(inventory, plan, state)
 
 
-def _build_and_push(inventory: str, plan: Plan, state: Path) -> dict[str, images.Image]:
+def _build_and_push(inventory: str, plan: Plan, state: Path) -> tuple[dict[str, images.Image], list[str]]:
     """Services with the same source share one image."""
     pushed: dict[Source, images.Image] = {}
     kept: dict[str, images.Image] = {}
     with publishing.opened(inventory) as target:
-        noted = _noted(inventory, plan, target)
+        running, noted = _noted(inventory, plan, target)
         for one in plan.applications:
             if (image := images.recorded(one.source, noted.get(one.name, {}))) and target.registries.spread(image.name):
                 notes.print(f"{one.key} keeps its {one.source.image}. `pull_policy: always` updates it.")
@@ -132,14 +134,19 @@ def _build_and_push(inventory: str, plan: Plan, state: Path) -> dict[str, images
                         prerequisites.ensure({"podman": "podman"}, current, state / "log/prerequisites.log")
                     log = state / f"log/image-{one.name}.log"
                     pushed[one.source] = images.provide(target, plan.project, one.source, one.name, current, log=log)
-    return {one.key: kept.get(one.key) or pushed[one.source] for one in plan.applications}
+    found = {one.key: kept.get(one.key) or pushed[one.source] for one in plan.applications}
+    doubts = (
+        images.unasked_change(one, running.get(one.name, ""), found[one.key], noted.get(one.name, {}))
+        for one in plan.applications
+    )
+    return found, [*filter(None, doubts)]
 
 
-def _noted(inventory: str, plan: Plan, target: publishing.Target) -> dict[str, Any]:
-    """Return what the last deploy has noted about the image of each service."""
+def _noted(inventory: str, plan: Plan, target: publishing.Target) -> tuple[dict[str, str], dict[str, Any]]:
+    """Return the image that each service runs, and what the last deploy has noted about it."""
     if not any(one.source.image for one in plan.applications):
-        return {}
+        return {}, {}
     target.registries.check()
     if not (found := releases.read(inventory)).host and plan.previous:
         raise UserError(f"No app host shows which images run. Check `{hint('status', inventory=inventory)}`.")
-    return dict(json.loads(found.applied.get(plan.project + sources.SUFFIX, "{}")).get("services", {}))
+    return found.images, dict(json.loads(found.applied.get(plan.project + sources.SUFFIX, "{}")).get("services", {}))

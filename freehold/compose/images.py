@@ -92,6 +92,20 @@ def recorded(source: Source, before: Mapping[str, Any]) -> Image | None:
     return _image(Published(before["image"], volumes, ports))
 
 
+def unasked_change(service: Service, running: str, image: Image, before: Mapping[str, Any]) -> str:
+    """Return a question if a service with files would get another image, although its file may not have changed.
+
+    That happens if no deploy has noted its `image`, or if a failed one has left a newer image running.
+    """
+    keeps_files = service.entry.get("volumes") and service.source.image
+    if not keeps_files or running in ("", image.name) or before.get("image", image.name) != image.name:
+        return ""
+    return (
+        f"Give {service.key} the image {image.name} instead of {running}? If that is another version of "
+        f"{service.source.image}, it may convert or damage the files of its volumes. `freehold backup` saves them."
+    )
+
+
 def provide(target: Target, project: str, source: Source, name: str, current: Phase, *, log: Path) -> Image:
     """Bring the image of a service to the registries. Only builds and names that no registry has need an engine."""
     if source.context:

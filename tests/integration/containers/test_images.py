@@ -158,7 +158,7 @@ def test_an_unchanged_image_keeps_its_digest_until_the_file_asks_for_another(
         (tmp_path / "app/code").write_text(code, "utf-8")
         podman("build", f"--tag=localhost/{NAME}:1", f"--tag=localhost/{NAME}:2", str(source.context))
         plan = shop.plan(f"db: {{{keys or f'image: localhost/{NAME}:1'}}}")
-        found, (service,) = compose_deploy._build_and_push("test", plan, tmp_path)["db"], plan.applications
+        found, (service,) = compose_deploy._build_and_push("test", plan, tmp_path)[0]["db"], plan.applications
         service.entry["image"], service.declared = found.name, found.declared
         record.applied.update(sources.noted(plan, {}))
         return found

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 import pytest
 
+from freehold.compose import images
 from freehold.compose.service import Declared
 from tests.unit.compose.projects import HOSTS, Shop, entries
 from tests.unit.compose.test_compose_grants import printed_grants
@@ -178,3 +179,13 @@ def test_only_the_own_code_goes_back_by_itself_on_its_volume(shop: Shop) -> None
         "wiki: {image: wiki, volumes: ['cc:/a']}"
     )
     assert [key for key, entry in found.items() if entry.get("take_back")] == ["web"]
+
+
+@pytest.mark.parametrize(
+    ("running", "noted", "asks"),
+    [("", "", False), ("new", "new", False), ("old", "old", False), ("old", "", True), ("newer", "new", True)],
+)
+def test_a_store_gets_another_image_only_if_the_file_or_the_user_says_so(shop: Shop, running, noted, asks) -> None:
+    (db,) = shop.plan("db: {image: mariadb, volumes: ['aa:/a']}").applications
+    question = images.unasked_change(db, running, images.Image("new", Declared()), {"image": noted} if noted else {})
+    assert bool(question) == asks
