@@ -36,7 +36,7 @@ __prometheus_jobs:
     groups: [rabbitmq]
     port: "{{ topology_ports.rabbitmq_prometheus }}"
     path: /metrics/detailed
-    params: {family: [queue_coarse_metrics, queue_consumer_count, queue_metrics, ra_metrics]}
+    params: {family: [queue_coarse_metrics, queue_metrics, ra_metrics]}
     keep: ".+_(consumers|messages(_bytes|_ready|_unacked)?|reductions_total|last_applied_index|term_total)"
   - name: postgres
     groups: [postgres]

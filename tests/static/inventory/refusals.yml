@@ -361,7 +361,7 @@ haproxy:
     says: ["haproxy_max_wait_ms must be 0, or at least 50", "haproxy_logged_per_second must be 0 for all requests"]
   - vars: {haproxy_certificate: /nowhere.pem}
     says: [haproxy_certificate must be a PEM file, /nowhere.pem is not a file]
-  - vars: {haproxy_acme: true, haproxy_acme_account_secret: secret}
+  - vars: {haproxy_acme: true, haproxy_acme_account_secret: made-up}
     says: [certifies only names in the public DNS, "Set topology_url"]
   - vars: {haproxy_acme: true, topology_url: "https://Shop.Example.com", haproxy_acme_account_secret: ""}
     says: [haproxy_acme needs haproxy_acme_account_secret, freehold secrets]

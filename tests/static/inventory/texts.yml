@@ -44,8 +44,9 @@
   aliases: {postgres: [db]}
   needs:
     postgres: {name: web, owner: true, trusted: true, connections: 1, extensions: [citext],
-               init: [{name: a.sql, content: SELECT 1}]}
-    valkey: {name: web, memory_mb: 16, evict: true, trusted: true}
+               init: [{name: a.sql, content: SELECT 1}], accept: {user: a, password: b, database: c},
+               database: web_data, locale: C, time_zone: UTC, isolation: serializable}
+    valkey: {name: web, memory_mb: 16, evict: true, trusted: true, accept: {password: a}}
     rabbitmq: {name: web, queues: [jobs]}
     bucket: {name: web, public: true, quota_mb: 1}
     login: {name: web, callbacks: [/back]}

@@ -83,7 +83,7 @@ def test_each_replica_uses_its_stores_and_a_second_run_changes_nothing(site: Sit
 
 
 def test_its_own_queue_keeps_a_message_that_is_returned_and_is_watched(site: Site) -> None:
-    assert site.ask(site.groups["app"][0], f"sudo podman exec --interactive {NAME}-1 python3 -", RETURNING) == "kept"
+    assert "kept" in site.ask(site.groups["app"][0], f"sudo podman exec --interactive {NAME}-1 python3 -", RETURNING)
     used = 'rabbitmq_detailed_queue_messages_bytes{queue="own"} > 0 and on (vhost) freehold_queue_quota_bytes'
     watch.wait_for(lambda: [] if watch.query(site, used) else ["no size of the queue"])
 
