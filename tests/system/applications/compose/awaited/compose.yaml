@@ -7,6 +7,7 @@ services:
     image: localhost/freehold-test/python
     command: [python3, -m, http.server, --directory=/tmp, "8000"]
     restart: always
+    expose: ["8000"]
     stop_grace_period: 1s
     healthcheck:
       test: sleep 20 && touch /tmp/ready
