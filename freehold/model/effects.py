@@ -41,7 +41,7 @@ def _of_service(old: Entry, new: Entry) -> Iterator[str]:
     elif keys.intersection(_OF_REPLICAS):
         yield from _NETWORK
         # That part copies the inventory, without which a disaster recovery would lack the service.
-        yield from ["backup"] * bool(keys & {"name", "needs"})
+        yield from ["backup"] * ("name" in keys)
         # The first service that may reach a store starts it.
         kinds |= {str(target).removesuffix("_proxy") for entry in (old, new) for target in entry.get("egress") or ()}
         for kind in kinds & KINDS.keys():

@@ -436,7 +436,6 @@ argument_specs:
         description: Earlier values of C(topology_compose_key), which only decrypt.
         type: list
         elements: str
-        no_log: true
       topology_compose_projects:
         description: The entries of C(topology_compose_services), decrypted.
         type: dict

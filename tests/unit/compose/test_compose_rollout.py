@@ -30,7 +30,7 @@ def change(entry, keyed=(), stored=STORED):
         ({"image": "a@2"}, None),
         ({"settings": {"A": "2"}}, set()),
         ({"routes": []}, EDGE),
-        ({"name": "a-app"}, NETWORK),
+        ({"name": "a-app"}, NETWORK | {"backup"}),
         ({"needs": {"postgres": {}}}, NETWORK | {"postgres"}),
         ({"egress": ["internet", "valkey_proxy"]}, NETWORK | {"valkey", "backup"}),
         ({"volumes": ["data:/data"]}, NETWORK | {"podman", "buckets", "backup"}),
@@ -52,7 +52,7 @@ def test_a_deploy_key_learns_of_new_services_and_their_order():
         return change(WEB | keys, keyed).parts(checksum([WEB], STORED), is_converged=True)
 
     assert parts({"name": "a-app"}, ["a"]) == parts({"after": ["a-job"]}, ["a-web"]) == PARTS
-    assert (parts({"name": "a-app"}, ["b"]), parts({"routes": []}, ["a"])) == (NETWORK, EDGE)
+    assert (parts({"name": "a-app"}, ["b"]), parts({"routes": []}, ["a"])) == (NETWORK | {"backup"}, EDGE)
 
 
 def test_other_changes_of_the_inventory_are_never_applied_in_part():

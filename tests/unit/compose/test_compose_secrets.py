@@ -194,7 +194,7 @@ def test_a_shell_gets_the_variables_that_are_files(tmp_path: Path) -> None:
 def test_placeholders_count_only_where_freehold_is_meant(shop: Shop) -> None:
     entry = shop.entries(
         "web: {image: app, environment: {A: 'a {gateway}', B: '{needs.x.y}', C: '{gateway}', Q: 'amqp://mq'},"
-        "x-freehold: {settings: {C: '{gateway}:$TOKEN'}}}, mq: {image: rabbitmq}"
+        "x-freehold: {settings: {C: '{gateway}:$TOKEN'}}}, mq: {image: rabbitmq, x-freehold: {replace: rabbitmq}}"
     )["web"]
     assert entry["settings"] == {"C": "{gateway}:hunter2", "Q": "{needs.rabbitmq.url}"}
     assert {one["variable"]: one["content"] for one in entry["files"]} == {"A": "a {gateway}", "B": "{needs.x.y}"}

@@ -76,8 +76,8 @@ def test_a_check_that_never_passes_runs_once_a_minute() -> None:
 @pytest.mark.parametrize(
     ("keys", "cause"),
     [
-        ({"start_check": {}}, "must have one of"),
-        ({"start_check": {"command": ["a"], "of_image": True}}, "must have one of"),
+        ({"start_check": {}}, "must have either"),
+        ({"start_check": {"command": ["a"], "of_image": True}}, "must have either"),
         ({"start_check": {"command": "ping -phunter2"}}, "must be a list of texts"),
         ({"start_check": {"listens": True}, "kind": "job"}, "has no effect"),
         ({"start_check": {"listens": True}, "kind": "task"}, "has no effect"),

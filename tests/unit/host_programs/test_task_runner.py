@@ -40,7 +40,7 @@ def test_retries_wait_in_queues_that_lead_back() -> None:
     needs = all_needs([shop, task], "")
     assert (needs["vhosts"], needs["problems"]) == (["shop"], [])
     found = [tuple(map(one["definition"].get, ("message-ttl", "dead-letter-routing-key"))) for one in needs["policies"]]
-    assert found == [(None, "up-dead"), (None, None), (5000, "up"), (30_000, "up"), (300_000, "up")]
+    assert found == [(None, "up-dead"), (None, None), (5000, "up"), (30_000, "up"), (300_000, "up"), (None, None)]
 
 
 @pytest.mark.parametrize(

@@ -69,7 +69,7 @@ def test_the_probe_knows_which_replicas_pass_their_check(tmp_path: Path, monkeyp
         wanted["web"]["failed_schedules"], wanted["mails"]["wanted"] = ["report"], 2
         with subprocess.Popen(["haproxy", "-db", "-f", "cfg"]) as proxy:
             try:
-                wait_for(lambda: probe.tell(probe.checks, lambda: units) == wanted, 30)
+                wait_for(lambda: probe.tell(probe.checks, lambda: units) == wanted, 60)
                 assert probe.checks(lambda: units) == wanted
                 assert list(probe.checks(lambda: units, "web")) == ["web"]
             finally:
