@@ -101,7 +101,7 @@ def _store(server: Server, project: Project) -> Store:
 def _settings(server: Server, project: Project) -> dict[str, Any]:
     """Return the usual value for each setting that only the last deploy had. Ask before the time zone changes."""
     service, needs = server.service, (one.get("needs", {}).get("postgres", {}) for one in project.previous)
-    before = next((need for need in needs if need.get("name") == service.name), {})
+    before: dict[str, Any] = next((need for need in needs if need.get("name") == service.name), {})
     old, new = (one.get("time_zone", "UTC").removeprefix("Etc/") for one in (before, server.options))
     if before and old != new:
         service.questions.append(
