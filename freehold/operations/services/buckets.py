@@ -9,7 +9,7 @@ import shlex
 from collections.abc import Mapping
 from typing import Any
 
-from freehold.controller import inventory_cache, resolved, ssh, vault_secrets
+from freehold.controller import resolved, ssh, vault_secrets
 from freehold.controller.inventory_cache import Part, Variables, first_with, on_first
 from freehold.errors import UserError, WrongValueError
 from freehold.model.needs.bucket import bucket_keys
@@ -84,9 +84,9 @@ def show(inventory: str, name: str) -> None:
 
 def undelete(inventory: str, name: str, prefix: str, since: float) -> None:
     """Bring back the objects that were deleted since a time, and print their keys."""
-    facts, platform = inventory_cache.read(inventory, BUCKETS, resolved.PLATFORM)
+    facts, _ = vault_secrets.read(inventory, BUCKETS, _evaluated_keys, _keys)
     _check(inventory, name, facts)
-    log_ins, errors, count = resolved.Platform.of(platform).own_log_ins(), [], 0
+    log_ins, errors, count = resolved.platform(inventory).own_log_ins(), [], 0
     remote = ssh.as_root("runuser", "--user=swift", "--", PROGRAM, "undelete", name, prefix, str(since))
     # A host that was down during a deletion has not kept that object.
     for host in facts["hosts"]:
