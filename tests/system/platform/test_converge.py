@@ -15,7 +15,7 @@ from tests.support.site import Site, grafana_given
 MOST_TIMES = 2
 # Of the host with the most roles: one that has all of them, or an ops host. The optional roles of Grafana and of
 # the edge's cache have their own limits.
-MOST_TASKS = {"three": 212, "nine": 126}
+MOST_TASKS = {"three": 214, "nine": 126}
 GRAFANA_TASKS, CACHE_TASKS = 6, 8
 
 

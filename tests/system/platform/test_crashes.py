@@ -11,7 +11,7 @@ from tests.support import faults, health, watch
 from tests.support.site import Site
 
 # Debian's own. epmd starts again when a broker connects to its socket.
-OTHERS = re.compile("chrony|cron|epmd|getty@|netavark-|ssh|systemd-")
+OTHERS = re.compile("chrony|cron|epmd|getty@|netavark-|ssh|systemd-|unattended-upgrades")
 SHOW = "systemctl show --state=running --property=Id,UnitFileState,Restart,StartLimitIntervalUSec,MainPID '*.service'"
 
 

@@ -43,7 +43,7 @@ def read(site: Site) -> None:
     """Log in and ask for the catalogue, as nobody does who places orders."""
     assert site.token()
     context = ssl.create_default_context(cafile=str(site.authority))
-    with httpx.Client(base_url=site.operators_url, verify=context, timeout=30, trust_env=False) as client:
+    with httpx.Client(base_url=site.url, verify=context, timeout=30, trust_env=False) as client:
         assert client.get("/v1/products").status_code == httpx.codes.OK
 
 
