@@ -126,6 +126,7 @@ def _numbered(entry: dict[str, Any], number: int) -> dict[str, Any]:
         route["host"] = f"n{number}.{route['host']}"
     if "init" in (database := result.get("needs", {}).get("postgres", {})):
         database["name"] += str(number)
+        database["database"] += str(number)
     if "publish" in result:
         result["publish"]["port"] = 10000 + number
     return result
