@@ -26,6 +26,8 @@ CPU, FASTER = "Westmere", "mitigations=off init_on_alloc=0 norandmaps"
 # At their real pace, checks and timers alone would take all CPU time. A kernel that expects 16 GHz from the CPU's
 # counter has a clock that is four to eight times slower.
 SLOW_CLOCK = "tsc=reliable tsc_early_khz=16000000"
+# With several CPUs, QEMU 7 now and then runs code that the kernel has just patched. The kernel then panics as it boots.
+BOOT_AGAIN = "panic=1"
 # What a container leaves to the machine that runs it, and what the lab has changed for that reason.
 AS_A_MACHINE = """
     set -e
@@ -104,7 +106,7 @@ def moved(lab: Lab, server: HostSpec, folder: Path) -> Iterator[None]:
             *("-m", str(server.memory_mb + KERNEL_MB), "-display", "none", "-nodefaults"),
             *("-serial", f"file:{folder / 'console'}"),
             *("-kernel", str(folder / "vmlinuz"), "-initrd", str(folder / "initrd.img")),
-            *("-append", f"root=/dev/vda rw console=ttyS0 net.ifnames=0 {FASTER} {SLOW_CLOCK}"),
+            *("-append", f"root=/dev/vda rw console=ttyS0 net.ifnames=0 {FASTER} {SLOW_CLOCK} {BOOT_AGAIN}"),
             *("-device", "virtio-rng-pci"),
             *("-drive", f"file={folder / 'disk'},format=raw,if=virtio,cache=unsafe"),
             *("-netdev", "tap,id=net,ifname=tap,script=no,downscript=no", "-device", "virtio-net-pci,netdev=net"),
