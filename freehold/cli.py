@@ -26,9 +26,9 @@ from freehold.commands import (
 from freehold.commands.command import OPERATE, Command, Commands
 from freehold.commands.lab import lab
 from freehold.commands.parameters import Argument, OneOf
-from freehold.controller.hints import MAKE
-from freehold.controller.progress import ENDED_STATUS, end_commands, notes
 from freehold.errors import INTERRUPTED, MISUSED, UserError
+from freehold.terminal.hints import MAKE
+from freehold.terminal.progress import ENDED_STATUS, end_commands, notes
 
 SHELLS = ("bash", "fish", "zsh")
 COMPLETION = "_FREEHOLD_COMPLETE"  # the variable by which a shell asks for completions

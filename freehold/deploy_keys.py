@@ -2,7 +2,7 @@
 
 import sys
 
-from freehold.operations.deploys.deploy_keys import main
+from freehold.deploy.deploy_keys import main
 
 if __name__ == "__main__":
     sys.exit(main())

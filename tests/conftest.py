@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from freehold.controller.playbooks import KNOWN_WARNING
+from freehold.connect.playbooks import KNOWN_WARNING
 from freehold.lab import cgroups
 from freehold.locks import locked
 from tests.support import deadline, ledger, speed, watch

@@ -6,7 +6,7 @@ from typing import Any
 
 from ansible.module_utils._internal._secrets import _secret_masker
 
-from freehold.service_data import secret_versions
+from freehold.state import secret_versions
 
 # To mask a value such as "1" would garble each address and count, and the places would give the value away.
 SHORTEST_SECRET = 4

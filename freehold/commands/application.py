@@ -9,10 +9,10 @@ import rich_click as click
 
 from freehold import paths
 from freehold.commands.parameters import Argument, Option
-from freehold.controller import links
-from freehold.controller.progress import notes
-lazy from freehold.compose import naming
-lazy from freehold.compose.texts import short_name
+from freehold.state import links
+from freehold.terminal.progress import notes
+lazy from freehold.compose.read import naming
+lazy from freehold.compose.read.texts import short_name
 
 LINK, CHOSEN, INVENTORY = "freehold.link", "freehold.chosen", "FREEHOLD_INVENTORY"
 

@@ -6,9 +6,8 @@ from freehold.commands.command import OPERATE, Panel
 from freehold.commands.options import INVENTORY
 from freehold.commands.parameters import Argument, OneOf, Option, Text
 from freehold.model.forms import NAME_PATTERN
-lazy from freehold.compose import release
-lazy from freehold.controller import revisions
-lazy from freehold.operations.deploys import key_list
+lazy from freehold.deploy import from_ci, key_list
+lazy from freehold.running import revisions
 
 COMMANDS = Panel(OPERATE)
 ACTIONS = {
@@ -80,4 +79,4 @@ def _deploy_keys(inventory: str, action: str, service: str, name: str) -> None:
 )
 def _release(image: str, only_images: bool) -> None:
     """In a CI job: build the Compose project in this folder, and release it with the key in FREEHOLD_DEPLOY_KEY."""
-    release.run(Path.cwd(), image, only_images=only_images)
+    from_ci.run(Path.cwd(), image, only_images=only_images)

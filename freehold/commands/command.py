@@ -10,10 +10,10 @@ from rich_click import RichCommand, RichGroup
 from freehold import paths
 from freehold.commands import application, project_defaults
 from freehold.commands.parameters import Argument, Described, OneOf, Option, SomeOf
-from freehold.controller.hints import MAKE
-from freehold.controller.progress import notes
 from freehold.errors import UserError, WrongValueError
-lazy from freehold.controller import inventory_files
+from freehold.terminal.hints import MAKE
+from freehold.terminal.progress import notes
+lazy from freehold.inventory import inventory_files
 
 # The headings of `--help`.
 START, OPERATE, MAINTAIN, BACKUPS, DEVELOP = PANELS = ("Start", "Operate", "Maintain", "Backups", "Develop")

@@ -3,7 +3,7 @@
 from freehold.commands.command import OPERATE, Panel
 from freehold.commands.options import INVENTORY
 from freehold.commands.parameters import Argument
-lazy from freehold.controller import playbooks
+lazy from freehold.connect import playbooks
 lazy from freehold.operations.platform import host_autoscaler
 lazy from freehold.operations.services import remote
 

@@ -3,10 +3,10 @@
 from freehold.commands.command import MAINTAIN, Panel
 from freehold.commands.options import DOWNTIME, INVENTORY
 from freehold.commands.parameters import Argument, Number, Option
-from freehold.controller.hints import hint
-lazy from freehold.controller import playbooks
-lazy from freehold.operations.deploys.broken import Broken
+from freehold.terminal.hints import hint
+lazy from freehold.connect import playbooks
 lazy from freehold.operations.platform import update
+lazy from freehold.operations.platform.broken import Broken
 lazy from freehold.operations.security import authority
 
 COMMANDS = Panel(MAINTAIN)

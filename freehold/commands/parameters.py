@@ -13,8 +13,8 @@ import rich_click as click
 from click.shell_completion import CompletionItem
 from rich_click.rich_parameter import RichArgument, RichOption, RichParameter
 
-from freehold.controller.hints import MAKE
 from freehold.errors import UserError
+from freehold.terminal.hints import MAKE
 
 
 def is_make(context: click.Context | None) -> bool:

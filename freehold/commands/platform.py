@@ -6,7 +6,7 @@ from freehold.commands import secrets
 from freehold.commands.command import START, Panel
 from freehold.commands.options import INVENTORY
 from freehold.commands.parameters import OneOf, Option
-lazy from freehold.controller import playbooks
+lazy from freehold.connect import playbooks
 lazy from freehold.lab import layouts
 lazy from freehold.operations.backup import safeguards
 lazy from freehold.operations.platform import converge, removal, up

@@ -11,7 +11,7 @@ from freehold import paths
 from freehold.commands.command import START, Panel
 from freehold.commands.options import ADDRESSES, USER
 from freehold.commands.parameters import Argument, Option, Text
-from freehold.controller.hints import hint
+from freehold.terminal.hints import hint
 lazy from freehold.operations.init import new_inventory, project, questions
 
 COMMANDS = Panel(START)

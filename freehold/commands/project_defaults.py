@@ -8,7 +8,7 @@ import rich_click as click
 
 from freehold import paths
 from freehold.commands.application import INVENTORY
-from freehold.controller.links import LAB
+from freehold.state.links import LAB
 
 
 def choose_inventory(context: click.Context) -> None:

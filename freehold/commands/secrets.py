@@ -5,11 +5,12 @@ from freehold.commands import application
 from freehold.commands.command import START, Panel
 from freehold.commands.options import DOWNTIME, INVENTORY
 from freehold.commands.parameters import Argument, Number, OneOf, Option
-from freehold.controller.progress import notes
 from freehold.errors import WrongValueError
-lazy from freehold.controller import revisions, secrets
+from freehold.terminal.progress import notes
 lazy from freehold.operations.security import rotation
 lazy from freehold.operations.services import service_secrets
+lazy from freehold.running import revisions
+lazy from freehold.state import secrets
 
 COMMANDS = Panel(START)
 ACTIONS = {

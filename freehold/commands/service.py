@@ -12,11 +12,11 @@ from freehold.commands.parameters import Argument, Option, Text
 from freehold.errors import WrongValueError
 from freehold.model import images
 from freehold.model.forms import NAME_PATTERN
-lazy from freehold.compose import deploy, removal
-lazy from freehold.controller import playbooks, revisions
+lazy from freehold.connect import playbooks
+lazy from freehold.deploy import daily, deploy_keys, from_compose, removal
 lazy from freehold.operations.backup import restore
-lazy from freehold.operations.deploys import daily, deploy_keys, history
 lazy from freehold.operations.services import buckets, databases, remote, service_removal
+lazy from freehold.running import history, revisions
 
 COMMANDS = Panel(OPERATE)
 # The playbook checks the digest itself.
@@ -127,7 +127,7 @@ def _deploy(
 ) -> int:
     """Deploy an image of a service, or a Compose file."""
     if not (service or image or archive or canary):
-        return deploy.run(inventory, compose, domain=domain.lower().rstrip("."), check=check, yes=yes)
+        return from_compose.run(inventory, compose, domain=domain.lower().rstrip("."), check=check, yes=yes)
     context = click.get_current_context()
     assert context is not None
     if not (service and image):

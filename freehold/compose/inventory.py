@@ -9,11 +9,11 @@ from urllib.parse import urlsplit
 
 from freehold import paths
 from freehold.compose import record
-from freehold.controller import playbooks, specs
+from freehold.connect import playbooks
 from freehold.errors import UserError
 from freehold.model import deploy_keys, public_names
-from freehold.service_data import secret_versions, service_numbers
-from freehold.service_data.compose_entries import EARLIER_KEYS, KEY
+from freehold.state import secret_versions, service_numbers, specs
+from freehold.state.compose_entries import EARLIER_KEYS, KEY
 
 GRANTS = "service_compose_grants"
 DEFAULTS = "topology_default_quotas"

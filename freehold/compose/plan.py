@@ -5,15 +5,15 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from freehold.compose import entries, settings
-from freehold.compose.document import Document
-from freehold.compose.fields import Fields
-from freehold.compose.grants import SAMPLE_SHOP, Reach
+from freehold.compose.check.grants import SAMPLE_SHOP, Reach
 from freehold.compose.inventory import Inventory
-from freehold.compose.project import TITLES, Project, Store
+from freehold.compose.read.document import Document
+from freehold.compose.read.fields import Fields
+from freehold.compose.read.project import TITLES, Project, Store
+from freehold.compose.read.service import Declared, Service
+from freehold.compose.read.texts import short_name
 from freehold.compose.record import Owner
-from freehold.compose.service import Declared, Service
-from freehold.compose.texts import short_name
+from freehold.compose.translate import entries, settings
 from freehold.model.forms import NAME_PATTERN
 from freehold.model.services import text_problems
 

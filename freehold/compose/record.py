@@ -11,11 +11,11 @@ from typing import Any
 import yaml
 
 from freehold import files, paths
-from freehold.controller import secrets, vault
 from freehold.errors import UserError
+from freehold.inventory import vault
 from freehold.locks import locked
-from freehold.service_data import compose_entries
-from freehold.service_data.compose_entries import EARLIER_KEYS, KEY
+from freehold.state import compose_entries, secrets
+from freehold.state.compose_entries import EARLIER_KEYS, KEY
 
 VARIABLE = "topology_compose_services"
 # For each service of a Compose file, the secrets that formats 1 to 4 put into the vault. Its next deploy removes them.

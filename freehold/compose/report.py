@@ -5,10 +5,11 @@ import textwrap
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
-from freehold.compose import settings, uses
+from freehold.compose.check import uses
 from freehold.compose.inventory import GRANTS
 from freehold.compose.plan import Plan
-from freehold.compose.service import Service
+from freehold.compose.read.service import Service
+from freehold.compose.translate import settings
 from freehold.model.forms import visible
 
 WIDTH, INDENT = 100, 12

@@ -11,12 +11,12 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from freehold import paths
-from freehold.controller import specs
-from freehold.controller.hints import hint
-from freehold.controller.playbooks import InventoryError
-from freehold.controller.progress import console
+from freehold.connect.playbooks import InventoryError
 from freehold.cost import fleet
 from freehold.cost.prices import DEFAULT_REGION, FILE, MILLION, Item, Prices, region_of
+from freehold.state import specs
+from freehold.terminal.hints import hint
+from freehold.terminal.progress import console
 
 TIERS = ("edge", "ops", "data", "app", "replica", "shard", "broker")
 CONTROLLER = "controller"

@@ -3,8 +3,8 @@
 from typing import Any
 
 from freehold import paths
-from freehold.controller import inventory_cache
-from freehold.controller.inventory_cache import Part, Variables
+from freehold.inventory import inventory_cache
+from freehold.inventory.inventory_cache import Part, Variables
 
 VARIABLES = (
     *("group_names", "zone", "fleet_tier", "aws_instance_type", "fleet_volumes", "memory_mb", "cpus"),

@@ -17,10 +17,10 @@ from typing import Any
 import yaml
 
 from freehold import files, paths
-from freehold.controller.playbooks import InventoryError
-from freehold.controller.progress import console
+from freehold.connect.playbooks import InventoryError
 from freehold.cost import fleet
 from freehold.errors import UserError
+from freehold.terminal.progress import console
 
 FILE = Path(__file__).with_name("prices.yml")
 PRICE_LIST = "https://pricing.us-east-1.amazonaws.com/offers/v1.0/aws"

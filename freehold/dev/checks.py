@@ -9,10 +9,9 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from freehold import paths
-from freehold.controller import prerequisites
-from freehold.controller.progress import CommandError, Phase, console, notes, phase
+from freehold import paths, prerequisites
 from freehold.dev.suites import SUITE_OF
+from freehold.terminal.progress import CommandError, Phase, console, notes, phase
 from tests.support.deadline import TOO_SLOW
 
 BUILD = paths.HOME / "build"

@@ -11,9 +11,9 @@ from freehold.commands.command import PANELS, Command
 from freehold.commands.lab import lab
 from freehold.commands.options import INVENTORY
 from freehold.commands.parameters import Described
-from freehold.controller.hints import MAKE
 from freehold.dev import testing
 from freehold.dev.markdown import code, fill, head, row
+from freehold.terminal.hints import MAKE
 
 PAGE = paths.HOME / "docs/reference/commands.md"
 MAKE_PAGE = paths.HOME / "docs/contributing/make.md"

@@ -9,9 +9,9 @@ from typing import Any
 import rich_click as click
 
 from freehold import __version__, paths
-from freehold.controller import specs
 from freehold.dev import command_docs, needs_docs, network_docs, service_docs, variable_docs
 from freehold.dev.markdown import converted, described, head, row
+from freehold.state import specs
 
 GALAXY = paths.COLLECTION / "galaxy.yml"
 LONGEST_DEFAULT = 60

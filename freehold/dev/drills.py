@@ -6,8 +6,8 @@ import subprocess
 import sys
 
 from freehold import paths
-from freehold.controller.state_folders import LAB_INVENTORY
 from freehold.errors import FAILED, UserError
+from freehold.state.state_folders import LAB_INVENTORY
 
 FILE = paths.HOME / "tests/system/drills/test_drills.py"
 PREFIX = "test_"

@@ -9,10 +9,10 @@ from contextlib import ExitStack
 from functools import partial
 from itertools import pairwise
 
-from freehold.controller import prerequisites
-from freehold.controller.progress import Phase
+from freehold import prerequisites
 from freehold.dev import suites, testing
 from freehold.dev.checks import BUILD, COMPLAINT, Check, Result, attempt, install, pytest, run_checks, summarise
+from freehold.terminal.progress import Phase
 from tests.support import deadline
 
 # Names a topic in pytest's environment: only the slow tests of that topic run.

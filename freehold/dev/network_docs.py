@@ -6,10 +6,10 @@ from typing import Any
 import yaml
 
 from freehold import paths
-from freehold.controller import specs
 from freehold.dev.markdown import fill, head, row
 from freehold.model import components
 from freehold.model.components import PORTS
+from freehold.state import specs
 
 PAGE = paths.HOME / "docs/reference/network.md"
 EXAMPLE = paths.SOURCES / "inventories" / "example" / "hosts.yml"

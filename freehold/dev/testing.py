@@ -17,13 +17,14 @@ from pathlib import Path
 
 import yaml
 
-from freehold import paths
-from freehold.controller import playbooks, prerequisites, secrets, specs
-from freehold.controller.progress import Phase, notes
-from freehold.controller.state_folders import LAB_INVENTORY
+from freehold import paths, prerequisites
+from freehold.connect import playbooks
 from freehold.dev.checks import LOGS, Check, Result, attempt, install, pytest, run_checks, summarise
 from freehold.lab import Lab, cgroups, lab_name, layouts, network
 from freehold.locks import locked
+from freehold.state import secrets, specs
+from freehold.state.state_folders import LAB_INVENTORY
+from freehold.terminal.progress import Phase, notes
 from tests.support.deadline import END, LINTING, TOO_SLOW, UNTIL
 
 ROOT = paths.HOME

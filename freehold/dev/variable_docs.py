@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from typing import Any
 
 from freehold import paths
-from freehold.controller import specs
 from freehold.dev.markdown import PLACE, code, described, fill, head, row
 from freehold.errors import UserError
+from freehold.state import specs
 
 PAGE = paths.HOME / "docs/reference/variables.md"
 LONGEST_DEFAULT = 40

@@ -23,13 +23,13 @@ from typing import Any
 
 from freehold import files, paths
 from freehold.errors import UserError
+from freehold.images.image_names import ARCHITECTURES
 from freehold.lab import Lab, LabError, lab_name
 from freehold.lab.machine import run
 from freehold.locks import locked
 from freehold.sample import image_bases
 from freehold.sample.image_bases import EPOCH, PYTHON, USER_ID, Base, Layer, OwnBase, PublishedBase
 from freehold.sample.shop import IMAGE as NAME
-from freehold.service_data.image_names import ARCHITECTURES
 
 GLIBC_MINOR = 41
 # Granian's worker imports this file again.

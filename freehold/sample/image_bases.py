@@ -16,12 +16,12 @@ from pathlib import Path
 from typing import NamedTuple
 
 from freehold import files, paths
-from freehold.controller.registries import SILENCE_SECONDS
+from freehold.images import image_files, image_names, image_sources
 from freehold.lab import debian
 from freehold.lab.machine import run
 from freehold.locks import locked
+from freehold.running.registries import SILENCE_SECONDS
 from freehold.sample.shop import IMAGE as NAME
-from freehold.service_data import image_files, image_names, image_sources
 
 USER_ID = 10001
 PYTHON = "3.13"

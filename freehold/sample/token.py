@@ -8,10 +8,11 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from freehold.controller import site_proxy, vault_secrets
-from freehold.controller.hints import hint
-from freehold.controller.inventory_cache import Part, Variables, first_with, on_first
 from freehold.errors import UserError
+from freehold.inventory import vault_secrets
+from freehold.inventory.inventory_cache import Part, Variables, first_with, on_first
+from freehold.running import site_proxy
+from freehold.terminal.hints import hint
 
 SECRET = "keycloak_smoke_secret"  # noqa: S105  (the name of a variable)
 

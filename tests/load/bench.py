@@ -18,11 +18,11 @@ from functools import partial
 from pathlib import Path
 
 from freehold.artifacts import ArtifactError
-from freehold.controller.progress import console
-from freehold.controller.state_folders import LAB_INVENTORY
 from freehold.dev.checks import BUILD
 from freehold.lab import LabError
 from freehold.lab.podman import podman
+from freehold.state.state_folders import LAB_INVENTORY
+from freehold.terminal.progress import console
 from tests import ROOT
 from tests.load import chart, customers, ladder, mix, readme, references, report, vegeta
 from tests.load.ladder import SECONDS

@@ -12,7 +12,7 @@ import sys
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from freehold.controller import ssh
+from freehold.connect import ssh
 from tests.support import site
 
 CLOSE = 0.8

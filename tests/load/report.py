@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterator, Mapping
 
 from rich.table import Table
 
-from freehold.controller.progress import console
+from freehold.terminal.progress import console
 from tests.load import mix, overload
 from tests.load.freshness import PROMISED_SECONDS
 from tests.load.ladder import GOAL_P99_MS, MAX_RATE

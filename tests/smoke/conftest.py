@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from freehold.controller import site_proxy
+from freehold.running import site_proxy
 from tests.support.site import Site
 
 

@@ -4,7 +4,7 @@ import shlex
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from freehold.sample.shop import ORDER_SERVICES
 from tests.support.site import Site
 

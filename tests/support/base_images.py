@@ -7,8 +7,8 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 
-from freehold.controller import prerequisites
-from freehold.controller.progress import Phase
+from freehold import prerequisites
+from freehold.terminal.progress import Phase
 from tests.support import ports, watch
 
 

@@ -14,7 +14,7 @@ import httpx
 from botocore.config import Config
 from botocore.exceptions import ClientError
 
-from freehold.controller.vault import Vault
+from freehold.inventory.vault import Vault
 from freehold.model.needs.bucket import bucket_keys
 from freehold.operations.security import rotation
 from tests.support.commands import freehold

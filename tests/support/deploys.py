@@ -7,8 +7,8 @@ import subprocess
 import time
 from pathlib import Path
 
-from freehold.controller import playbooks
-from freehold.controller.events import HostRecap
+from freehold.connect import playbooks
+from freehold.connect.events import HostRecap
 from tests import ROOT
 
 

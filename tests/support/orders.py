@@ -23,10 +23,10 @@ from typing import Any
 import aiohttp
 import yaml
 
-from freehold.controller import secrets
 from freehold.lab import cgroups
 from freehold.sample.token import TokenError, trust
 from freehold.sample.token import request as request_token
+from freehold.state import secrets
 from tests import ROOT
 from tests.support.site import MACHINE, HostError, Site
 

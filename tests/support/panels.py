@@ -8,7 +8,7 @@ from typing import Any
 
 import yaml
 
-from freehold.controller import specs
+from freehold.state import specs
 from tests import ROOT
 
 BUILT = ROOT / "dashboards" / "build"

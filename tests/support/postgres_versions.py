@@ -5,7 +5,7 @@ from contextlib import contextmanager
 
 import pytest
 
-from freehold.controller.vault import Vault
+from freehold.inventory.vault import Vault
 from tests.support.commands import freehold
 from tests.support.site import Site
 

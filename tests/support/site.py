@@ -12,9 +12,10 @@ from pathlib import Path
 import yaml
 
 from freehold import artifacts
-from freehold.controller import playbooks, secrets, ssh
+from freehold.connect import playbooks, ssh
 from freehold.lab import Lab, lab_name
 from freehold.sample.token import request as request_token
+from freehold.state import secrets
 
 # Patience for something that is to happen. It costs nothing where that happens, and a busy machine may need it.
 PATIENCE_SECONDS = 300

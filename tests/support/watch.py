@@ -13,7 +13,7 @@ from threading import Thread
 from typing import Any
 from urllib.parse import urlencode
 
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from tests import ROOT
 from tests.support.site import PATIENCE_SECONDS, HostError, Site
 

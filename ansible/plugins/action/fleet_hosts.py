@@ -5,7 +5,7 @@ from typing import Any
 
 from ansible_collections.freehold.platform.plugins.plugin_utils.controller_action import ControllerAction
 
-from freehold.controller.fleet import ARRIVING, LEAVING, Fleet, FleetHost, Place
+from freehold.state.fleet import ARRIVING, LEAVING, Fleet, FleetHost, Place
 
 DOCUMENTATION = r"""
 module: fleet_hosts

@@ -6,8 +6,8 @@ from typing import Any
 from ansible_collections.freehold.platform.plugins.plugin_utils.controller_action import ControllerAction
 from ansible_collections.freehold.platform.plugins.plugin_utils.registry_access import open_registries
 
+from freehold.images import image_names
 from freehold.model.images import is_pinned
-from freehold.service_data import image_names
 
 DOCUMENTATION = r"""
 module: image_digests

@@ -19,9 +19,9 @@ from ansible_collections.freehold.platform.plugins.plugin_utils.ssh_log_in impor
 
 from ansible import context
 from freehold import paths
-from freehold.controller import ssh
-from freehold.controller.cluster_lock import LockRequest
-from freehold.controller.revisions import BehindError, Revisions
+from freehold.connect import ssh
+from freehold.connect.cluster_lock import LockRequest
+from freehold.running.revisions import BehindError, Revisions
 
 DOCUMENTATION = r"""
 module: turn
@@ -46,7 +46,7 @@ options:
 
 
 class ActionModule(ControllerAction):
-    """Starts freehold/controller/cluster_lock.py, and returns when it has the lock."""
+    """Starts freehold/connect/cluster_lock.py, and returns when it has the lock."""
 
     documentation = DOCUMENTATION
 
@@ -86,7 +86,7 @@ def _start(request: LockRequest) -> list[str]:
     # Not a pipe: the program outlives this process.
     with tempfile.TemporaryFile("w+") as errors:
         program = subprocess.Popen(
-            [sys.executable, "-m", "freehold.controller.cluster_lock"],
+            [sys.executable, "-m", "freehold.connect.cluster_lock"],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=errors,

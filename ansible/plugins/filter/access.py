@@ -7,7 +7,7 @@ from urllib.parse import unquote
 from freehold.model.need import IN_COMMANDS, OWN, USE
 from freehold.model.services import read_services
 from freehold.model.volumes import mounts
-from freehold.service_data.secret_versions import current
+from freehold.state.secret_versions import current
 
 # The kind of a thing, its name, and what is allowed.
 Right = tuple[str, str, str]

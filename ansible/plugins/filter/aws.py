@@ -6,8 +6,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
-from freehold.controller.fleet import ARRIVING, GOING, FleetHost, Place, resize
 from freehold.lab.images import golden_image_name
+from freehold.state.fleet import ARRIVING, GOING, FleetHost, Place, resize
 
 TIERS = ("edge", "app", "data", "ops", "replica", "shard", "broker")
 STORES = {"etcd", "postgres", "valkey", "rabbitmq"}

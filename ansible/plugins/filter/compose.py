@@ -6,7 +6,7 @@ from typing import Any
 
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.host.container_disk import WORDS
 
-from freehold.service_data import compose_entries
+from freehold.state import compose_entries
 
 COMMANDS = ("entrypoint", "command", "pre_deploy")
 

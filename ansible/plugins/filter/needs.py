@@ -7,7 +7,7 @@ from freehold.model import credentials, passwords, resources, trusted
 from freehold.model.need import Platform
 from freehold.model.needs import bucket, login, postgres, valkey
 from freehold.model.services import OF_RESOURCES, as_consumer, read_service, read_services
-from freehold.service_data.secret_versions import current
+from freehold.state.secret_versions import current
 
 Entry = Mapping[str, Any]
 

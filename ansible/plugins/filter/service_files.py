@@ -19,7 +19,7 @@ from freehold.model.section import Place, parse
 from freehold.model.services import without_texts
 from freehold.model.tasks import RUNNER_MB
 from freehold.model.volumes import mounts
-from freehold.service_data.secret_versions import Secret, current
+from freehold.state.secret_versions import Secret, current
 
 UNITS = "/etc/systemd/system"
 QUADLETS = "/etc/containers/systemd/freehold"

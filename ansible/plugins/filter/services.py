@@ -9,7 +9,7 @@ from freehold.model import calls, order
 from freehold.model import services as model
 from freehold.model.section import keys
 from freehold.model.service import Service
-from freehold.service_data.service_numbers import numbered
+from freehold.state.service_numbers import numbered
 
 Entry = Mapping[str, Any]
 

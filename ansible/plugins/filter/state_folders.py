@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from pathlib import Path
 
-from freehold.controller.state_folders import warning
+from freehold.state.state_folders import warning
 
 
 def state_folder_warning(inventory_dir: str) -> str:

@@ -6,7 +6,7 @@ from typing import Any
 from ansible.plugins.inventory import BaseInventoryPlugin
 from freehold.ansible_compat.deepcopy_patch import share_strings
 from freehold.ansible_compat.masking import leave_harmless_values
-from freehold.controller.fleet import Fleet
+from freehold.state.fleet import Fleet
 
 DOCUMENTATION = r"""
 name: added_hosts

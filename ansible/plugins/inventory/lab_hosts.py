@@ -8,8 +8,8 @@ from ansible.plugins.inventory.yaml import InventoryModule as YamlInventory
 
 from ansible.plugins.inventory import BaseFileInventoryPlugin
 from freehold import paths
-from freehold.controller import state_folders
 from freehold.lab import layouts
+from freehold.state import state_folders
 
 DOCUMENTATION = r"""
 name: lab_hosts

@@ -11,10 +11,10 @@ from typing import Any
 from ansible.plugins.inventory import BaseInventoryPlugin
 from freehold import paths
 from freehold.ansible_compat.deepcopy_patch import share_strings
-from freehold.controller.fleet import Fleet
-from freehold.controller.state_folders import lab_of
 from freehold.lab import network, ssh
 from freehold.lab.state import DOCUMENTATION_PREFIX
+from freehold.state.fleet import Fleet
+from freehold.state.state_folders import lab_of
 
 DOCUMENTATION = r"""
 name: lab_state

@@ -5,7 +5,7 @@ from typing import Any
 
 from ansible.plugins.lookup import LookupBase
 from freehold.ansible_compat.internals import vault_passwords
-from freehold.controller import controller_state
+from freehold.state import controller_state
 
 
 class LookupModule(LookupBase):

@@ -3,7 +3,7 @@
 from typing import Any
 
 from ansible.plugins.lookup import LookupBase
-from freehold.service_data import service_numbers
+from freehold.state import service_numbers
 
 
 class LookupModule(LookupBase):

@@ -1,11 +1,11 @@
-"""Send events to the command that runs the playbook. freehold/controller/events.py reads them."""
+"""Send events to the command that runs the playbook. freehold/connect/events.py reads them."""
 
 import json
 
 from ansible.utils.display import Display
 
 from ansible import constants
-from freehold.controller.events import CALLBACK, MARK
+from freehold.connect.events import CALLBACK, MARK
 
 
 def send(kind: str, **data: object) -> None:

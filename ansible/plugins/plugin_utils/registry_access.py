@@ -8,7 +8,7 @@ from typing import Any
 from ansible.template import Templar
 from ansible_collections.freehold.platform.plugins.plugin_utils import ssh_log_in
 
-from freehold.controller import registries
+from freehold.running import registries
 
 # A playbook may have restarted a registry just now.
 PATIENCE_SECONDS = 30

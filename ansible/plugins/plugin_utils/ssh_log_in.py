@@ -5,7 +5,7 @@ from typing import Any
 
 from ansible import context
 from freehold.ansible_compat.internals import ssh_option
-from freehold.controller import ssh
+from freehold.connect import ssh
 
 VARIABLES = (*ssh.VARIABLES, "ansible_host_key_checking", "ansible_ssh_host_key_checking")
 

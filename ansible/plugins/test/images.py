@@ -3,8 +3,8 @@
 from collections.abc import Mapping
 from typing import Any
 
+from freehold.images import image_names
 from freehold.model import images
-from freehold.service_data import image_names
 
 
 def with_usable_image(service: Mapping[str, Any]) -> bool:

@@ -10,14 +10,15 @@ from typing import Any
 from rich.filesize import decimal
 from rich.table import Table
 
-from freehold.controller import inventory_cache, playbooks, resolved, ssh
-from freehold.controller.hints import hint
-from freehold.controller.inventory_cache import Part, Variables
-from freehold.controller.progress import console, notes, phase
+from freehold.connect import playbooks, ssh
 from freehold.errors import FAILED, UserError
+from freehold.inventory import inventory_cache, resolved
+from freehold.inventory.inventory_cache import Part, Variables
 from freehold.operations.backup import recovery_sheet, service_volumes
 from freehold.operations.backup.backup_protection import Protection, State
 from freehold.operations.backup.recovery_sheet import Sheet
+from freehold.terminal.hints import hint
+from freehold.terminal.progress import console, notes, phase
 
 PROGRAM = "/usr/local/sbin/freehold-backup"
 NOT_INSTALLED = 127

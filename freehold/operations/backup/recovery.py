@@ -11,17 +11,18 @@ from typing import Any
 import yaml
 
 from freehold import paths
-from freehold.controller import controller_state, playbooks, secrets
-from freehold.controller.progress import notes, phase
-from freehold.controller.servers import controller_networks, network, survey
-from freehold.controller.vault import password_file
+from freehold.connect import playbooks
+from freehold.connect.servers import controller_networks, network, survey
 from freehold.errors import UserError, WrongValueError
+from freehold.inventory.vault import password_file
 from freehold.operations.backup import backups
 from freehold.operations.backup.recovery_sheet import Sheet
 from freehold.operations.backup.restore import confirmed
 from freehold.operations.init import new_inventory, questions
 from freehold.operations.platform import up
 from freehold.paths import PASSWORD_FILE
+from freehold.state import controller_state, secrets
+from freehold.terminal.progress import notes, phase
 
 # Ansible reads the files of a folder in the order of their names, and the last value of a variable counts.
 OVERRIDES = "zz-recovered.yml"

@@ -10,8 +10,8 @@ from typing import Any, Self
 import yaml
 
 from freehold import files, paths
-from freehold.controller.hints import hint
 from freehold.errors import WrongValueError
+from freehold.terminal.hints import hint
 
 FILE, CONFIRMED = "recovery-sheet.yml", "recovery-sheet.confirmed"
 # What `Sheet.of` and `gap` read.

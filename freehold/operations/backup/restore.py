@@ -9,12 +9,12 @@ from pathlib import Path
 
 import rich_click as click
 
-from freehold.controller import playbooks
-from freehold.controller.hints import hint
-from freehold.controller.progress import notes, phase
+from freehold.connect import playbooks
 from freehold.errors import UserError, WrongValueError
 from freehold.operations.backup import service_volumes
 from freehold.operations.backup.backups import Backups, local
+from freehold.terminal.hints import hint
+from freehold.terminal.progress import notes, phase
 
 
 def moment(text: str, parameter: str = "to") -> float:

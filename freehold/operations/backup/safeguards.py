@@ -5,9 +5,10 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from freehold.controller import playbooks, secrets
+from freehold.connect import playbooks
 from freehold.errors import UserError
 from freehold.operations.backup import recovery_sheet
+from freehold.state import secrets
 
 WITHOUT = "topology_runs_without"
 # By its word in WITHOUT: the group that uses it, its variable, and what its lack means.

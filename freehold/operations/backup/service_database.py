@@ -11,13 +11,13 @@ from typing import Any
 
 from rich.filesize import decimal
 
-from freehold.controller import playbooks, ssh
-from freehold.controller.hints import hint
-from freehold.controller.progress import notes, phase
+from freehold.connect import playbooks, ssh
 from freehold.errors import UserError, WrongValueError
 from freehold.operations.backup import recovery_sheet
 from freehold.operations.backup.backups import PROGRAM, local
 from freehold.operations.backup.restore import confirmed
+from freehold.terminal.hints import hint
+from freehold.terminal.progress import notes, phase
 
 VARIABLES = ("topology_needs", "topology_backup_hosts", "backup_offsite")
 # Prints whether this host is a standby, and its free bytes. It also runs on read replicas, which make no backups.

@@ -2,8 +2,8 @@
 
 import shlex
 
-from freehold.controller import playbooks
-from freehold.controller.hints import hint
+from freehold.connect import playbooks
+from freehold.terminal.hints import hint
 
 PROGRAM = "/usr/local/lib/freehold/replicas/volumes.py"
 

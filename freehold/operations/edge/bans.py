@@ -6,9 +6,9 @@ import re
 import shlex
 from dataclasses import asdict, dataclass
 
-from freehold.controller.progress import console
 from freehold.errors import UserError, WrongValueError
 from freehold.operations.edge import edge_hosts
+from freehold.terminal.progress import console
 
 _ENTRY = re.compile(r" key=(\S+) .* gpt0=([0-9]+)")
 

@@ -2,8 +2,9 @@
 
 import shlex
 
-from freehold.controller import resolved, ssh
-from freehold.controller.progress import notes
+from freehold.connect import ssh
+from freehold.inventory import resolved
+from freehold.terminal.progress import notes
 
 
 def run(inventory: str, script: str, *, everywhere: bool = False) -> dict[str, str]:

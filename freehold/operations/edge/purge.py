@@ -2,8 +2,8 @@
 
 import shlex
 
-from freehold.controller.progress import console
 from freehold.operations.edge import edge_hosts
+from freehold.terminal.progress import console
 
 WORK = "/var/cache/edge-cache/work"
 # HAProxy's own cache keeps a response for up to this long, by a clock of whole seconds.

@@ -7,8 +7,8 @@ from dataclasses import asdict, dataclass
 from rich.table import Table
 from rich.text import Text
 
-from freehold.controller.progress import console, notes
 from freehold.operations.monitoring import logs
+from freehold.terminal.progress import console, notes
 
 
 @dataclass

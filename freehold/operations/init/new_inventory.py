@@ -12,15 +12,16 @@ from typing import Any
 import yaml
 
 from freehold import files, paths
-from freehold.controller import playbooks, secrets
-from freehold.controller.hints import hint
-from freehold.controller.progress import notes
-from freehold.controller.server_network import check_free_address, is_private
-from freehold.controller.servers import network, survey
-from freehold.controller.vault import password_file
+from freehold.connect import playbooks
+from freehold.connect.server_network import check_free_address, is_private
+from freehold.connect.servers import network, survey
 from freehold.errors import UserError, WrongValueError
+from freehold.inventory.vault import password_file
 from freehold.operations.init import project
 from freehold.operations.init.alert_test import Mail, receiver, send
+from freehold.state import secrets
+from freehold.terminal.hints import hint
+from freehold.terminal.progress import notes
 
 NUMBERS = "1 server to try it, or at least 3 to survive the loss of one"
 DATA_HOSTS = 3  # an odd number, and more of them make writing slower

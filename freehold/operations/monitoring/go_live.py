@@ -10,13 +10,15 @@ from dataclasses import asdict, dataclass
 from ipaddress import ip_network
 from typing import Any
 
-from freehold.controller import inventory_cache, resolved, site_proxy, ssh
-from freehold.controller.inventory_cache import Part
-from freehold.controller.progress import console
+from freehold.connect import ssh
 from freehold.errors import FAILED, NO_ANSWER, UserError
+from freehold.inventory import inventory_cache, resolved
+from freehold.inventory.inventory_cache import Part
 from freehold.operations.backup import backups
 from freehold.operations.backup.backup_protection import State
 from freehold.operations.monitoring import status
+from freehold.running import site_proxy
+from freehold.terminal.progress import console
 
 PAGE = "docs/how-to/go-live.md"
 DATA_HOSTS = 3

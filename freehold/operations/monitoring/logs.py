@@ -15,9 +15,10 @@ from queue import SimpleQueue
 from typing import NamedTuple
 from urllib.parse import urlencode
 
-from freehold.controller import resolved, ssh
-from freehold.controller.progress import notes
+from freehold.connect import ssh
 from freehold.errors import INTERRUPTED, NoAnswerError, WrongValueError
+from freehold.inventory import resolved
+from freehold.terminal.progress import notes
 
 JOURNAL = Path(__file__).with_name("journal.py")
 # The program and its question come as input. sudo logs its arguments, so a search would find itself.

@@ -5,13 +5,14 @@ from dataclasses import asdict, dataclass, field
 from datetime import datetime
 from typing import Any
 
-from freehold.controller import etcd_keys, resolved
-from freehold.controller.progress import console
 from freehold.errors import FAILED, NO_ANSWER
+from freehold.inventory import resolved
 from freehold.model.need import Need
 from freehold.model.needs import own_needs, read_needs
 from freehold.model.section import Place
 from freehold.operations.monitoring import status, status_page
+from freehold.running import etcd_keys
+from freehold.terminal.progress import console
 
 STOPS = "/freehold/scaling/stopped/"
 

@@ -10,10 +10,11 @@ from subprocess import CompletedProcess
 from typing import Any
 
 from freehold import files
-from freehold.controller import inventory_cache, resolved, ssh
-from freehold.controller.inventory_cache import Part, Variables, on_first
-from freehold.controller.playbooks import InventoryError
+from freehold.connect import ssh
+from freehold.connect.playbooks import InventoryError
 from freehold.errors import FAILED, NO_ANSWER
+from freehold.inventory import inventory_cache, resolved
+from freehold.inventory.inventory_cache import Part, Variables, on_first
 from freehold.model import components
 from freehold.operations.backup import recovery_sheet
 

@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from dataclasses import asdict
 from itertools import zip_longest
 
-from freehold.controller.progress import console
 from freehold.operations.monitoring import status
 from freehold.operations.monitoring.status import Service, Status
+from freehold.terminal.progress import console
 
 COLUMNS, MIN_COLUMNS = 100, 60
 LABEL_COLUMNS = 23

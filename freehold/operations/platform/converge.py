@@ -1,10 +1,11 @@
 """`validate` and `converge`: check an inventory, and apply it to its hosts."""
 
-from freehold.controller import converged, playbooks, secrets
-from freehold.controller.progress import console
+from freehold.connect import playbooks
 from freehold.errors import UserError
-from freehold.operations.deploys import changed_images
-from freehold.operations.deploys.broken import Broken
+from freehold.operations.platform import changed_images
+from freehold.operations.platform.broken import Broken
+from freehold.state import converged, secrets
+from freehold.terminal.progress import console
 
 
 def validate(inventory: str) -> None:

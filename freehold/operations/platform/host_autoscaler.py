@@ -17,11 +17,11 @@ from typing import Any
 import boto3
 from botocore.exceptions import BotoCoreError, ClientError
 
-from freehold.controller import playbooks, ssh
-from freehold.controller.fleet import ARRIVING, LEAVING, LOST, PRESENT, Fleet, FleetHost
-from freehold.controller.hints import hint
-from freehold.controller.progress import CommandError, console, phase
+from freehold.connect import playbooks, ssh
 from freehold.lab.ssh import control_path
+from freehold.state.fleet import ARRIVING, LEAVING, LOST, PRESENT, Fleet, FleetHost
+from freehold.terminal.hints import hint
+from freehold.terminal.progress import CommandError, console, phase
 
 POLL_SECONDS = 3
 # How long the list of an Auto Scaling group is cached.

@@ -3,11 +3,11 @@
 import subprocess
 
 from freehold import paths
-from freehold.controller.progress import phase
-from freehold.controller.state_folders import LAB_INVENTORY, VAGRANT_INVENTORY
 from freehold.errors import UserError, WrongValueError
 from freehold.lab import Lab, lab_name
 from freehold.lab.podman import podman
+from freehold.state.state_folders import LAB_INVENTORY, VAGRANT_INVENTORY
+from freehold.terminal.progress import phase
 
 
 def remove_lab(inventory: str) -> None:

@@ -17,21 +17,21 @@ from functools import cache, cached_property, partial
 from pathlib import Path
 from typing import Any
 
-from freehold import files, paths
-from freehold.controller import converged, playbooks, prerequisites, secrets
-from freehold.controller.background import ahead
-from freehold.controller.hints import hint
-from freehold.controller.progress import Phase, console, phase
-from freehold.controller.site_proxy import avoids_proxy, private_address
-from freehold.controller.state_folders import LAB_INVENTORY, VAGRANT_INVENTORY
+from freehold import files, paths, prerequisites
+from freehold.connect import playbooks
 from freehold.errors import UserError
+from freehold.images.image_names import ARCHITECTURES
 from freehold.lab import Lab, lab_name
 from freehold.model.components import COMPONENTS
-from freehold.operations.deploys import changed_images
-from freehold.operations.deploys.broken import Broken
-from freehold.operations.platform import converge, site_name
+from freehold.operations.platform import changed_images, converge, site_name
+from freehold.operations.platform.broken import Broken
+from freehold.running.site_proxy import avoids_proxy, private_address
 from freehold.sample import image_bases, shop
-from freehold.service_data.image_names import ARCHITECTURES
+from freehold.state import converged, secrets
+from freehold.state.state_folders import LAB_INVENTORY, VAGRANT_INVENTORY
+from freehold.terminal.background import ahead
+from freehold.terminal.hints import hint
+from freehold.terminal.progress import Phase, console, phase
 
 # A new Prometheus needs some time until it has evaluated its rules.
 HEALTHY_SECONDS = 300

@@ -4,11 +4,11 @@ import time
 from dataclasses import dataclass
 from typing import Any
 
-from freehold.controller import playbooks
-from freehold.controller.hints import hint
-from freehold.controller.progress import console, phase
+from freehold.connect import playbooks
 from freehold.errors import NoAnswerError, UserError
-from freehold.operations.deploys.broken import Broken, play
+from freehold.operations.platform.broken import Broken, play
+from freehold.terminal.hints import hint
+from freehold.terminal.progress import console, phase
 
 # etcd waits for a second round while Patroni is updated.
 ROUNDS = 2

@@ -2,9 +2,11 @@
 
 import json
 
-from freehold.controller import audit, inventory_cache, playbooks, resolved, ssh
-from freehold.controller.progress import notes, print_columns
+from freehold.connect import playbooks, ssh
 from freehold.errors import UserError, WrongValueError
+from freehold.inventory import inventory_cache, resolved
+from freehold.running import audit
+from freehold.terminal.progress import notes, print_columns
 
 
 def matrix(inventory: str) -> list[dict[str, str]]:

@@ -1,12 +1,11 @@
 """`replace-ca`: give all hosts certificates of a new authority, while both are trusted."""
 
 from freehold import paths
-from freehold.controller import playbooks
-from freehold.controller.hints import hint
-from freehold.controller.progress import console
+from freehold.connect import playbooks
 from freehold.errors import UserError
-from freehold.operations.deploys import broken, changed_images
-from freehold.operations.platform import update
+from freehold.operations.platform import broken, changed_images, update
+from freehold.terminal.hints import hint
+from freehold.terminal.progress import console
 
 STEPS = {
     "trust": "all components trust both authorities",

@@ -10,17 +10,17 @@ from pathlib import Path
 from typing import Any
 
 from freehold import paths
-from freehold.controller import playbooks, secrets
-from freehold.controller.hints import hint
-from freehold.controller.progress import console
-from freehold.controller.vault import Vault
+from freehold.connect import playbooks
 from freehold.errors import UserError
+from freehold.inventory.vault import Vault
 from freehold.locks import locked
 from freehold.operations.backup import backups, recovery_sheet
 from freehold.operations.backup.recovery_sheet import Sheet
-from freehold.operations.deploys import broken, changed_images
-from freehold.operations.platform import update
+from freehold.operations.platform import broken, changed_images, update
 from freehold.sample import shop
+from freehold.state import secrets
+from freehold.terminal.hints import hint
+from freehold.terminal.progress import console
 
 VARIABLE = "topology_rotation"
 # Keycloak generates its signing keys itself. The vault has only their name, and a new one makes the role replace them.

@@ -9,9 +9,10 @@ import shlex
 from collections.abc import Mapping
 from typing import Any
 
-from freehold.controller import resolved, ssh, vault_secrets
-from freehold.controller.inventory_cache import Part, Variables, first_with, on_first
+from freehold.connect import ssh
 from freehold.errors import UserError, WrongValueError
+from freehold.inventory import resolved, vault_secrets
+from freehold.inventory.inventory_cache import Part, Variables, first_with, on_first
 from freehold.model.needs.bucket import bucket_keys
 
 PROGRAM = "/usr/local/lib/freehold/swift-node"

@@ -15,9 +15,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from freehold.controller import resolved, ssh, vault_secrets
-from freehold.controller.inventory_cache import Part, Variables, first_with, on_first
+from freehold.connect import ssh
 from freehold.errors import UserError, WrongValueError
+from freehold.inventory import resolved, vault_secrets
+from freehold.inventory.inventory_cache import Part, Variables, first_with, on_first
 from freehold.model import passwords
 
 USERS = (

@@ -6,10 +6,11 @@ import shlex
 import sys
 from typing import NoReturn
 
-from freehold.controller import resolved, ssh
-from freehold.controller.progress import notes
+from freehold.connect import ssh
 from freehold.errors import NoAnswerError, UserError, WrongValueError
+from freehold.inventory import resolved
 from freehold.model.files import VARIABLES
+from freehold.terminal.progress import notes
 
 JOBS = "/usr/local/lib/freehold/replicas/jobs.py"
 ANY_SHELL = ("sh", "-c", "command -v bash >/dev/null && exec bash || exec sh")

@@ -1,11 +1,11 @@
 """`remove`: stop a service that is no longer in the inventory, and on request delete its data."""
 
-from freehold.controller import playbooks
-from freehold.controller.hints import hint
-from freehold.controller.progress import notes
+from freehold.connect import playbooks
 from freehold.errors import UserError
 from freehold.operations.backup import restore
 from freehold.operations.platform import converge
+from freehold.terminal.hints import hint
+from freehold.terminal.progress import notes
 
 
 def remove(inventory: str, service: str, *, delete_data: bool, confirm: str) -> None:

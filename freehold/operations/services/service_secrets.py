@@ -10,14 +10,16 @@ from datetime import UTC, datetime
 from typing import Any
 
 from freehold import paths
-from freehold.controller import audit, playbooks, secrets
-from freehold.controller.hints import hint
-from freehold.controller.progress import print_columns
-from freehold.controller.vault import LOCK, Vault
+from freehold.connect import playbooks
 from freehold.errors import UserError, WrongValueError
+from freehold.inventory.vault import LOCK, Vault
 from freehold.locks import locked
 from freehold.operations.platform import converge
-from freehold.service_data.secret_versions import GENERATED, GIVEN, REMOVED, VARIABLE, Secret, current, versions
+from freehold.running import audit
+from freehold.state import secrets
+from freehold.state.secret_versions import GENERATED, GIVEN, REMOVED, VARIABLE, Secret, current, versions
+from freehold.terminal.hints import hint
+from freehold.terminal.progress import print_columns
 
 NAME = "[A-Za-z_][A-Za-z0-9_]{0,99}"
 # Podman reads lines of at most twice this size from a file of variables.

@@ -7,7 +7,7 @@ __registry_metrics: 127.0.0.1:5001
 # Where push.yml sends the images.
 __registry_hosts: "{{ ansible_play_hosts }}"
 
-# freehold/controller/registries.py has the same two paths.
+# freehold/running/registries.py has the same two paths.
 __registry_agent: /usr/local/lib/freehold/images.py
 __registry_agent_config: /etc/freehold/images.json
 # Lists of the removed files, which the role backup deletes from the off-site storage later.

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from tests import ROOT
 from tests.integration.aws.amazon import Amazon, complaints
 from tests.integration.aws.modules import IMAGE as IMAGE  # noqa: PLC0414

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 import yaml
 
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from freehold.operations.platform.host_autoscaler import Group, Step, Wanted, step
 from tests import ROOT
 from tests.integration.aws.amazon import REGION, Request, complaints

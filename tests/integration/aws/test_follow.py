@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from freehold.operations.platform.host_autoscaler import Group, TierScaler, Wanted
 from tests.integration.aws.amazon import REGION
 from tests.integration.aws.modules import Modules

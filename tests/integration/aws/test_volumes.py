@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from freehold.lab import LabError
 from freehold.lab.machine import run
 from freehold.lab.podman import may_raise_limits

@@ -11,10 +11,10 @@ from typing import Any
 import yaml
 
 from freehold import paths
-from freehold.controller import secrets
 from freehold.lab import hosts, images
 from freehold.lab.machine import run
 from freehold.lab.podman import podman
+from freehold.state import secrets
 from tests.static.inventory.conftest import Inventory, run_playbook
 
 REGISTRY = "registry.freehold.internal:5443"

@@ -19,7 +19,7 @@ from typing import Any
 import jinja2
 
 from freehold import paths
-from freehold.controller import resolved
+from freehold.inventory import resolved
 from freehold.model.deploy_keys import ACCOUNT
 from freehold_agent.etcd import key_range
 from freehold_agent.releases.board import AWAIT, DUE, PRESENT, REPORTS, Board, Report

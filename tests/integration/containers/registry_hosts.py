@@ -9,8 +9,10 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from freehold.controller import lines, prerequisites, registries
-from freehold.controller.progress import Phase
+from freehold import prerequisites
+from freehold.connect import lines
+from freehold.running import registries
+from freehold.terminal.progress import Phase
 from freehold_agent.images.storage import Image, Storage
 from tests.support import agent, ports
 

@@ -11,7 +11,7 @@ import yaml
 
 from freehold.lab.machine import LabError, run
 from freehold.lab.podman import podman
-from freehold.service_data.secret_versions import GIVEN, Secret
+from freehold.state.secret_versions import GIVEN, Secret
 from tests.integration.containers.host import REGISTRY, Host, running
 
 pytestmark = pytest.mark.slow("three minutes", "applications")

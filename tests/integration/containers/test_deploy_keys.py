@@ -17,11 +17,12 @@ import yaml
 from ansible_collections.freehold.platform.plugins.filter.deploy_keys import deploy_key_rights
 
 from freehold import paths
-from freehold.compose import program, sources
-from freehold.controller import playbooks, resolved
+from freehold.compose.read import program
+from freehold.connect import playbooks
+from freehold.deploy import key_list, key_secret, sources
 from freehold.errors import WrongValueError
+from freehold.inventory import resolved
 from freehold.model.deploy_keys import VARIABLE
-from freehold.operations.deploys import key_list, key_secret
 from freehold_agent.releases.board import APPLIED, PREPARE, SWITCH
 from freehold_agent.services.record import DECLARED
 from tests import ROOT

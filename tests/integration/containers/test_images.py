@@ -12,14 +12,12 @@ from pathlib import Path
 
 import pytest
 
-from freehold.compose import deploy as compose_deploy
-from freehold.compose import images, sources
-from freehold.compose.service import Declared, Source
-from freehold.controller import engine, lines
-from freehold.controller.progress import Phase
+from freehold.compose.read.service import Declared, Source
+from freehold.connect import lines
+from freehold.deploy import from_compose, images, publishing, releases, sources
 from freehold.errors import UserError
-from freehold.operations.deploys import publishing, releases
-from freehold.service_data import image_files, image_names, image_sources
+from freehold.images import engine, image_files, image_names, image_sources
+from freehold.terminal.progress import Phase
 from tests.integration.containers import registry_hosts
 from tests.integration.containers.registry_hosts import Host
 from tests.unit.compose.projects import Shop
@@ -158,7 +156,7 @@ def test_an_unchanged_image_keeps_its_digest_until_the_file_asks_for_another(
         (tmp_path / "app/code").write_text(code, "utf-8")
         podman("build", f"--tag=localhost/{NAME}:1", f"--tag=localhost/{NAME}:2", str(source.context))
         plan = shop.plan(f"db: {{{keys or f'image: localhost/{NAME}:1'}}}")
-        found, (service,) = compose_deploy._build_and_push("test", plan, tmp_path)[0]["db"], plan.applications
+        found, (service,) = from_compose._build_and_push("test", plan, tmp_path)[0]["db"], plan.applications
         service.entry["image"], service.declared = found.name, found.declared
         record.applied.update(sources.noted(plan, {}))
         return found

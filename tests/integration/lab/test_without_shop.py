@@ -7,8 +7,8 @@ from collections.abc import Iterator
 import pytest
 
 from freehold import paths
-from freehold.controller import specs
-from freehold.controller.vault import Vault
+from freehold.inventory.vault import Vault
+from freehold.state import specs
 from tests.support import site as sites
 from tests.support import watch
 from tests.support.commands import freehold

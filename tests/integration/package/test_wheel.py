@@ -18,10 +18,10 @@ import yaml
 from packaging.requirements import Requirement
 
 from freehold import __version__, paths
-from freehold.controller import specs
-from freehold.controller.playbooks import KNOWN_WARNING
+from freehold.connect.playbooks import KNOWN_WARNING
 from freehold.dev.testing import tracked
 from freehold.operations.init.project import create
+from freehold.state import specs
 from tests.integration.package.conftest import Installed
 
 RELEASED = paths.HOME / "tests/static/inventory/released/inventories/example"
@@ -168,7 +168,7 @@ def test_copied_inventories_may_name_their_plugin_without_its_collection(install
     state.mkdir(parents=True)
     host = {"name": "app9", "zone": "a", "address": "198.51.100.70", "state": "present"}
     (state / "hosts.json").write_text(json.dumps({"app": [host]}), encoding="utf-8")
-    script = "from freehold.controller.playbooks import variables; print(variables('released', 'app9', 'address'))"
+    script = "from freehold.connect.playbooks import variables; print(variables('released', 'app9', 'address'))"
     done = installed.run("python", "-c", script, cwd=shop)
     assert done.stdout == "{'app9': {'address': '198.51.100.70'}}\n", done.stderr
 

@@ -4,7 +4,7 @@ import re
 import string
 from pathlib import Path
 
-from freehold.controller import secrets
+from freehold.state import secrets
 
 FOLDER = "my café"
 PROFILE = {

@@ -11,14 +11,13 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from freehold import artifacts, paths
-from freehold.compose import program
-from freehold.controller import prerequisites
-from freehold.controller.progress import Phase
+from freehold import artifacts, paths, prerequisites
+from freehold.compose.read import program
+from freehold.images import image_sources
 from freehold.lab import Lab, images
 from freehold.lab.podman import podman
 from freehold.sample.image_bases import PYTHON
-from freehold.service_data import image_sources
+from freehold.terminal.progress import Phase
 from tests import ROOT
 
 USER, HOME = "ada", "/home/ada"

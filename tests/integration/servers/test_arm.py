@@ -11,10 +11,10 @@ import pytest
 import yaml
 
 from freehold import artifacts, paths
+from freehold.images import image_files, image_names
 from freehold.lab import debian
 from freehold.lab.machine import run
 from freehold.sample import image_bases
-from freehold.service_data import image_files, image_names
 from tests.support import archives
 
 QEMU = "qemu-aarch64-static"

@@ -17,7 +17,7 @@ import pytest
 import yaml
 
 from freehold import cli
-from freehold.controller import playbooks, ssh
+from freehold.connect import playbooks, ssh
 from freehold.lab.machine import LabError
 from freehold.model.needs.postgres import member_databases
 from tests import ROOT

@@ -20,11 +20,12 @@ from pathlib import Path
 import pytest
 import yaml
 
-from freehold.controller import playbooks, secrets
-from freehold.controller.events import HostRecap
+from freehold.connect import playbooks
+from freehold.connect.events import HostRecap
 from freehold.lab import Lab, lab_name
 from freehold.lab.debian import APT_OPTIONS, CUSTOMIZE, DPKG_OPTIONS, PACKAGES, SUITE, USER, apt_sources
 from freehold.lab.machine import run
+from freehold.state import secrets
 from tests import ROOT
 from tests.support import deploys
 from tests.support.ports import free

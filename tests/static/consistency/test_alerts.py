@@ -7,7 +7,7 @@ import pytest
 import yaml
 
 from freehold import paths
-from freehold.controller import specs
+from freehold.state import specs
 from tests import ROOT
 
 RULES = specs.rule_files()

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from freehold import paths
-from freehold.controller import specs
+from freehold.state import specs
 
 ROLES = [pytest.param(role, id=role.name) for role in specs.roles()]
 SECRET_WORDS = ("password", "secret", "cookie", "token", "hmac")

@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 
 from freehold import cli
-from freehold.controller import specs
 from freehold.dev import docs, variable_docs
 from freehold.errors import UserError
+from freehold.state import specs
 
 
 def test_generated_pages_are_current() -> None:

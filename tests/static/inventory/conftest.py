@@ -9,7 +9,8 @@ from typing import Any
 import pytest
 import yaml
 
-from freehold.controller import playbooks, specs
+from freehold.connect import playbooks
+from freehold.state import specs
 from tests import ROOT
 
 LAB = ROOT / "inventories/lab"

@@ -4,7 +4,8 @@ import json
 import subprocess
 import uuid
 
-from freehold.controller import playbooks, specs
+from freehold.connect import playbooks
+from freehold.state import specs
 from tests import ROOT
 from tests.static.inventory.conftest import Inventory
 from tests.unit.host_programs.test_deploy_keys import PUBLIC

@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
-from freehold.controller import playbooks
-from freehold.controller.events import CALLBACK, Events
-from freehold.controller.progress import Phase
+from freehold.connect import playbooks
+from freehold.connect.events import CALLBACK, Events
+from freehold.terminal.progress import Phase
 from tests import ROOT
 from tests.static.inventory.conftest import Inventory, run_playbook
 from tests.support import plugins

@@ -9,14 +9,18 @@ from typing import Any
 import pytest
 from ansible_collections.freehold.platform.plugins.filter.service_files import service_files, without_contents
 
-from freehold.compose import document, record, validation
+from freehold.compose import record
 from freehold.compose.inventory import Inventory
 from freehold.compose.plan import make
-from freehold.controller import playbooks, resolved, secrets
-from freehold.controller.vault import Vault
+from freehold.compose.read import document
+from freehold.connect import playbooks
+from freehold.deploy import validation
 from freehold.errors import UserError
+from freehold.inventory import resolved
+from freehold.inventory.vault import Vault
 from freehold.operations.services.service_secrets import Named
-from freehold.service_data.compose_entries import KEY
+from freehold.state import secrets
+from freehold.state.compose_entries import KEY
 from freehold_agent.host import container_disk
 from tests import ROOT
 from tests.static.inventory.test_reading_commands import name  # noqa: F401  (a fixture)

@@ -11,9 +11,10 @@ from pathlib import Path
 import pytest
 import yaml
 
-from freehold.controller import playbooks, specs
+from freehold.connect import playbooks
 from freehold.lab import Lab
 from freehold.operations.platform import converge
+from freehold.state import specs
 from tests import ROOT
 from tests.static.inventory.conftest import Inventory, run_playbook, variables
 
@@ -196,7 +197,7 @@ def test_the_shops_secrets_are_needed_only_with_the_shop(inventory: Inventory) -
 def test_a_lab_that_lost_its_secrets_gets_no_new_ones(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Its hosts have the old ones, so `make converge` must go on refusing it."""
     (tmp_path / "pki").mkdir()
-    monkeypatch.setattr("freehold.controller.secrets.file", lambda _: tmp_path / "secrets.yml")
+    monkeypatch.setattr("freehold.state.secrets.file", lambda _: tmp_path / "secrets.yml")
     monkeypatch.setattr(playbooks, "play", lambda *_: None)
     converge.validate("lab")
     assert not (tmp_path / "secrets.yml").exists()

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from freehold.controller import playbooks
-from freehold.controller.progress import phase
+from freehold.connect import playbooks
+from freehold.terminal.progress import phase
 from freehold_agent.services.limits import SHARED_SLICE
 from tests import ROOT
 from tests.static.inventory.conftest import run_playbook, variables

@@ -8,7 +8,7 @@ import pytest
 import yaml
 
 from freehold import paths
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from freehold.errors import UserError
 from freehold.operations.backup import recovery_sheet, safeguards
 from freehold.operations.init import new_inventory

@@ -1,6 +1,6 @@
 """A changed port in `topology_ports` reaches all that names it."""
 
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from tests.static.inventory.conftest import Inventory
 from tests.static.inventory.test_ssh import named
 

@@ -13,9 +13,9 @@ import yaml
 
 from freehold import cli, paths
 from freehold.compose import record
-from freehold.controller import playbooks, specs
-from freehold.controller.vault import Vault
+from freehold.connect import playbooks
 from freehold.errors import UserError
+from freehold.inventory.vault import Vault
 from freehold.model.needs.bucket import bucket_keys
 from freehold.model.passwords import needs_password
 from freehold.operations.monitoring import go_live
@@ -24,7 +24,8 @@ from freehold.operations.services import buckets
 from freehold.operations.services.databases import Database
 from freehold.paths import PASSWORD_FILE
 from freehold.sample import token
-from freehold.service_data.secret_versions import GIVEN, Secret
+from freehold.state import specs
+from freehold.state.secret_versions import GIVEN, Secret
 from tests import ROOT
 
 HIDDEN = "made-up-only-for-a-test"

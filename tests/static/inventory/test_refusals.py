@@ -8,7 +8,8 @@ from typing import Any
 import pytest
 import yaml
 
-from freehold.controller import playbooks, specs
+from freehold.connect import playbooks
+from freehold.state import specs
 from tests import ROOT
 from tests.static.inventory.conftest import Inventory
 

@@ -9,7 +9,8 @@ import yaml
 
 from freehold import paths
 from freehold.compose import record
-from freehold.controller import playbooks, resolved
+from freehold.connect import playbooks
+from freehold.inventory import resolved
 from freehold.lab import Lab, LabError
 from tests import ROOT
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from freehold import paths
-from freehold.controller import ssh
+from freehold.connect import ssh
 from freehold.operations.monitoring import logs, service_status, status
 from freehold.operations.services import databases, remote
 from tests.static.inventory.conftest import PREFIX, Inventory

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import yaml
 
-from freehold.controller import prerequisites
-from freehold.controller.progress import Phase
+from freehold import prerequisites
+from freehold.terminal.progress import Phase
 from tests import ROOT
 from tests.static.inventory.conftest import Inventory, run_playbook
 

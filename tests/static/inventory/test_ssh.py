@@ -5,7 +5,7 @@ import os
 import subprocess
 from pathlib import Path
 
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from tests import ROOT
 from tests.static.inventory.conftest import Inventory
 

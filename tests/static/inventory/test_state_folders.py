@@ -9,8 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from freehold.controller import playbooks, state_folders
+from freehold.connect import playbooks
 from freehold.lab import lab_name
+from freehold.state import state_folders
 from tests import ROOT
 
 # What these files said at first, as copies that users made then still do; `example` always followed its folder's name.

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from freehold import paths
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 
 WRITTEN = [
     "true",

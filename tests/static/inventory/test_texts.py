@@ -15,12 +15,12 @@ import pytest
 import yaml
 from ansible_collections.freehold.platform.plugins.filter import edge, needs, services, waf_operations
 
-from freehold.controller import secrets
 from freehold.model import images
 from freehold.model.schema import json_schema
 from freehold.model.service import Service
 from freehold.model.services import read_services
-from freehold.service_data.secret_versions import GIVEN, Secret
+from freehold.state import secrets
+from freehold.state.secret_versions import GIVEN, Secret
 from tests import ROOT
 from tests.static.inventory.conftest import Inventory, run_playbook
 from tests.support.texts import ENDS, ENTRIES, MARK, WHOLE, Place, key_of, places, spoiled

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from freehold import paths
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 
 BOTH = ["rabbitmq", "valkey"]
 HOSTS: dict[str, object] = {"hosts": {"data1": {}}}

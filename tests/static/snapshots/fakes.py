@@ -12,7 +12,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from freehold import artifacts
-from freehold.controller import specs
+from freehold.state import specs
 from tests import ROOT
 from tests.static.snapshots.cases import RELEASED, Case
 

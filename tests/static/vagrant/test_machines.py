@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from tests import ROOT
 
 VAGRANT = ROOT / "vagrant"

@@ -14,8 +14,8 @@ import yaml
 
 from freehold import paths
 from freehold.compose import record
-from freehold.controller import converged
 from freehold.sample.token import trust
+from freehold.state import converged
 from tests.support.commands import freehold
 from tests.support.needs import converge
 from tests.support.site import Site

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from freehold.operations.deploys import key_list, key_secret
+from freehold.deploy import key_list, key_secret
 from tests import ROOT
 from tests.support import deploys
 from tests.support.commands import freehold

@@ -13,7 +13,7 @@ import httpx
 import pytest
 
 from freehold.compose import record
-from freehold.controller.vault import Vault
+from freehold.inventory.vault import Vault
 from tests import ROOT
 from tests.support import deploys, health, watch
 from tests.support.commands import line

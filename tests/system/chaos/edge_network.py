@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 
 import yaml
 
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from freehold.lab.podman import podman
 from tests import ROOT
 

@@ -11,10 +11,11 @@ from pathlib import Path
 
 import pytest
 
-from freehold.controller import controller_state, playbooks
-from freehold.controller.vault import Vault
+from freehold.connect import playbooks
 from freehold.errors import UserError
+from freehold.inventory.vault import Vault
 from freehold.operations.security import rotation
+from freehold.state import controller_state
 from tests.support import (
     buckets,
     deploys,

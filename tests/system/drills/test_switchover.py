@@ -7,7 +7,7 @@ from contextlib import ExitStack
 import pytest
 import yaml
 
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from tests.support import health, people, watch
 from tests.support.commands import freehold
 from tests.support.site import Site

@@ -10,7 +10,7 @@ from contextlib import contextmanager
 import httpx
 import pytest
 
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from tests.support import faults, health, watch
 from tests.support.commands import freehold
 from tests.support.needs import Answer

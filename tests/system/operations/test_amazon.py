@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from tests import ROOT
 from tests.integration.aws.amazon import REGION, Amazon
 from tests.integration.aws.conftest import IMAGE, tags

@@ -13,7 +13,7 @@ import httpx
 import pytest
 import yaml
 
-from freehold.controller.fleet import Fleet
+from freehold.state.fleet import Fleet
 from tests import ROOT
 from tests.support import deploys, figures, health, ledger, watch
 from tests.support import site as sites

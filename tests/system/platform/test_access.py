@@ -15,7 +15,7 @@ import httpx
 import pytest
 from botocore.exceptions import ClientError
 
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from tests import ROOT
 from tests.support import buckets, deploys, people
 from tests.support.commands import freehold

@@ -10,7 +10,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from tests.support import buckets, health, ledger, people, watch
 from tests.support.commands import freehold
 from tests.support.orders import Load

@@ -2,7 +2,7 @@
 
 import pytest
 
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from tests.support.site import Site
 
 REFUSE_ONCE = """

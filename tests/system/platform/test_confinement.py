@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from tests.support.needs import converge, variables_file
 from tests.support.site import HostError, Site
 

@@ -13,8 +13,8 @@ from pathlib import Path
 
 import pytest
 
-from freehold.controller.vault import Vault
-from freehold.service_data.secret_versions import VARIABLE
+from freehold.inventory.vault import Vault
+from freehold.state.secret_versions import VARIABLE
 from tests import ROOT
 from tests.support import health, images, logs, people, watch
 from tests.support.commands import freehold

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from freehold.operations.services.databases import Database
 from tests import ROOT
 from tests.support import watch

@@ -15,9 +15,9 @@ import httpx
 import pytest
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
-from freehold.controller import playbooks
-from freehold.controller.progress import CommandError
-from freehold.controller.vault import Vault
+from freehold.connect import playbooks
+from freehold.inventory.vault import Vault
+from freehold.terminal.progress import CommandError
 from tests import ROOT
 from tests.support import deploys, faults, health, images, openbao, people
 from tests.support.commands import freehold

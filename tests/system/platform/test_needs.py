@@ -12,7 +12,7 @@ from pathlib import Path
 import httpx
 import pytest
 
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from freehold.sample import app_image
 from tests.support import buckets, deploys, health, images, people, watch
 from tests.support.commands import freehold

@@ -10,7 +10,7 @@ from pathlib import Path
 import httpx
 import pytest
 
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from freehold.lab.debian import APT_OPTIONS, SUITE, apt_sources
 from freehold.lab.machine import run
 from freehold.sample import app_image

@@ -9,7 +9,9 @@ from pathlib import Path
 import yaml
 
 from freehold import paths
-from freehold.controller import playbooks, resolved, revisions
+from freehold.connect import playbooks
+from freehold.inventory import resolved
+from freehold.running import revisions
 from tests import ROOT
 from tests.support import deploys
 from tests.support.site import PATIENCE_SECONDS, Site

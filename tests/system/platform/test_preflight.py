@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from tests import ROOT
 from tests.support.site import Site
 

@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from freehold.controller.progress import Phase
-from freehold.operations.deploys import publishing
-from freehold.service_data import image_files
+from freehold.deploy import publishing
+from freehold.images import image_files
+from freehold.terminal.progress import Phase
 from tests.support import images
 from tests.support.site import Site
 

@@ -9,12 +9,13 @@ from pathlib import Path
 
 import pytest
 
-from freehold.controller import registries
 from freehold.errors import UserError
+from freehold.images import image_names
 from freehold.lab import hosts
 from freehold.lab.podman import podman
-from freehold.operations.deploys import changed_images
-from freehold.service_data import image_names, service_numbers
+from freehold.operations.platform import changed_images
+from freehold.running import registries
+from freehold.state import service_numbers
 from tests.support import archives, deploys, images, people, ports, watch
 from tests.support.commands import freehold
 from tests.support.needs import converge, variables_file

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from tests.support import plugins
 from tests.support.site import Site
 

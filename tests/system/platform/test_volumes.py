@@ -16,7 +16,7 @@ import pytest
 from botocore.exceptions import ClientError
 
 from freehold import paths
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from freehold.operations.backup.service_volumes import PROGRAM
 from tests.support import agent, buckets, deploys, health, images, people, watch
 from tests.support.commands import freehold

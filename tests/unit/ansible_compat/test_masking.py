@@ -9,8 +9,8 @@ import pytest
 import yaml
 
 from freehold import paths
-from freehold.controller import playbooks
-from freehold.controller.progress import CommandError, Phase
+from freehold.connect import playbooks
+from freehold.terminal.progress import CommandError, Phase
 
 SECRETS = {"passphrase": "made-up-only-for-a-test", "debug": "1", "workers": 0, "smtp_password": "pw42"}
 NOTES = {"service_secrets": {"web": {"KEY": [{"version": "1", "state": "given", "by": "anna", "base64": "YQ=="}]}}}

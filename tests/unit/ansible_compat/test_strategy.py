@@ -10,7 +10,7 @@ import pytest
 import yaml
 
 from freehold import paths
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 
 HOSTS = 6
 # Waits until as many hosts as expected are at work, however slowly they start. Then it leaves time for one too many.

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from freehold import paths
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 
 # Counts how often Jinja compiles a text with the word `counted`, in any process.
 COUNTER = """

@@ -7,10 +7,12 @@ from pathlib import Path
 import pytest
 
 from freehold import cli, paths
-from freehold.compose import deploy, naming, program, record
-from freehold.controller import links
+from freehold.compose import record
+from freehold.compose.read import naming, program
+from freehold.deploy import from_compose
 from freehold.operations.backup import service_database
 from freehold.operations.monitoring import logs
+from freehold.state import links
 
 WEB = "services: {web: {image: '${TAG:?is needed only for a deploy}'}}\n"
 
@@ -28,7 +30,7 @@ def blog(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     monkeypatch.chdir(tmp_path / "project")
     for inventory in ("lab", "production"):
         with record.changed(record.file_of(inventory), "blog", [{"name": "blog-web"}, {"name": "blog-worker"}], {}):
-            deploy._link(inventory, tmp_path / "blog/docker/compose.yaml")
+            from_compose._link(inventory, tmp_path / "blog/docker/compose.yaml")
     with record.changed(record.file_of("production"), "preview", [{"name": "preview-web"}], {}):
         pass
     return tmp_path / "blog"

@@ -17,12 +17,11 @@ import rich_click as click
 from freehold import cli
 from freehold.commands.command import Command
 from freehold.commands.lab import lab
-from freehold.controller import etcd_keys
-from freehold.controller.hints import MAKE, hint
-from freehold.controller.progress import CommandError, Phase
 from freehold.errors import FAILED, WrongValueError
 from freehold.model.components import PORTS
-from freehold.operations.deploys import history
+from freehold.running import etcd_keys, history
+from freehold.terminal.hints import MAKE, hint
+from freehold.terminal.progress import CommandError, Phase
 from freehold_agent.etcd import encode
 from freehold_agent.services.record import PREFIX
 from tests import ROOT
@@ -227,10 +226,10 @@ def test_history_is_read_by_people_and_programs(
     keys |= {f"shop/history/{one['at']}": json.dumps(one) for one in RECORD["histories"]["shop"]}
     pairs = [{"key": encode(f"{PREFIX}{key}")} | ({"value": encode(one)} if one else {}) for key, one in keys.items()]
     listed = subprocess.CompletedProcess([], status, json.dumps({"kvs": pairs}))
-    monkeypatch.setattr("freehold.controller.resolved.platform", lambda _: SimpleNamespace(ports=PORTS, log_ins=str))
-    monkeypatch.setattr("freehold.controller.ssh.ask_any", lambda *_: {"data1": listed})
+    monkeypatch.setattr("freehold.inventory.resolved.platform", lambda _: SimpleNamespace(ports=PORTS, log_ins=str))
+    monkeypatch.setattr("freehold.connect.ssh.ask_any", lambda *_: {"data1": listed})
     answers = {"app1": {"unreachable": True}, "app2": RECORD} if status else {}
-    monkeypatch.setattr("freehold.controller.playbooks.answers", lambda *_: answers)
+    monkeypatch.setattr("freehold.connect.playbooks.answers", lambda *_: answers)
     history.show("lab", "shop", as_json=True)
     shop = json.loads(capsys.readouterr().out)["shop"]
     assert shop["image"] == "shop@sha256:b"

@@ -9,7 +9,8 @@ from pathlib import Path
 import pytest
 
 from freehold import paths
-from freehold.controller import inventory_files, playbooks
+from freehold.connect import playbooks
+from freehold.inventory import inventory_files
 from tests import ROOT
 
 WRONG = "services:\n  - name: hello\n    image: hello:1.4\n\tpassword: hunter2\n"

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from freehold.compose import program
+from freehold.compose.read import program
 from tests.unit.compose.projects import Shop
 
 

@@ -6,10 +6,11 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from freehold.compose import document, report
+from freehold.compose import report
 from freehold.compose.inventory import Inventory
 from freehold.compose.plan import Plan, make
-from freehold.compose.service import Declared
+from freehold.compose.read import document
+from freehold.compose.read.service import Declared
 from freehold.model.services import read_services
 
 HOSTS = Inventory({"app": 3, "volumes": 1, "other": 1})

@@ -7,8 +7,8 @@ from dataclasses import replace
 
 import pytest
 
-from freehold.compose import images
-from freehold.compose.service import Declared
+from freehold.compose.read.service import Declared
+from freehold.deploy import images
 from tests.unit.compose.projects import HOSTS, Shop, entries
 from tests.unit.compose.test_compose_grants import printed_grants
 

@@ -12,13 +12,16 @@ import pytest
 import yaml
 
 from freehold import paths
-from freehold.compose import document, extension, grants, origin, record, report, uses
+from freehold.compose import record, report
+from freehold.compose.check import grants, uses
 from freehold.compose.inventory import GRANTS, Inventory
 from freehold.compose.plan import Plan, make
-from freehold.controller import specs
+from freehold.compose.read import document, origin
+from freehold.compose.translate import extension
 from freehold.model import components
 from freehold.model.needs import KINDS
 from freehold.model.section import keys
+from freehold.state import specs
 
 STORES = ("postgres", "valkey", "rabbitmq", "bucket", "login", "encryption")
 OTHERS: list[dict[str, Any]] = [

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from freehold.compose.service import Declared
+from freehold.compose.read.service import Declared
 from freehold.model.files import MAX_FILES
 from tests.unit.compose.projects import HOSTS, Shop, entries, said
 from tests.unit.compose.test_compose_grants import printed_grants

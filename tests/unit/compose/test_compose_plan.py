@@ -6,9 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from freehold.compose import document, extension, keys, report
+from freehold.compose import report
 from freehold.compose.inventory import Inventory
 from freehold.compose.plan import Plan, make
+from freehold.compose.read import document
+from freehold.compose.translate import extension, keys
 from freehold.errors import UserError
 
 HOSTS = Inventory({"app": 2, "volumes": 1})

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from freehold import artifacts
-from freehold.compose import program
+from freehold.compose.read import program
 from freehold.errors import UserError
 
 

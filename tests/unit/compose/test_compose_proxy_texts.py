@@ -3,8 +3,8 @@
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from freehold.compose import directives, traefik
-from freehold.compose.directives import Directive
+from freehold.compose.translate.edge import directives, traefik
+from freehold.compose.translate.edge.directives import Directive
 
 QUICK = settings(derandomize=True, max_examples=100, deadline=None, database=None)
 HOSTS, PATHS = ("a.org", "b.org"), ("/a", "/b")

@@ -7,9 +7,11 @@ from pathlib import Path
 
 import pytest
 
-from freehold.compose import document, record, report, settings
+from freehold.compose import record, report
 from freehold.compose.inventory import Inventory
 from freehold.compose.plan import Plan, make
+from freehold.compose.read import document
+from freehold.compose.translate import settings
 from freehold.errors import UserError
 from tests.unit.compose.test_compose_grants import deployed, printed_grants
 

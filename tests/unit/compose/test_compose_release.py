@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from freehold.compose import release, sources
+from freehold.deploy import from_ci, sources
+from freehold.deploy.key_client import Rights
 from freehold.errors import UserError
-from freehold.operations.deploys.key_client import Rights
 from freehold_agent.keys import wishes
 from tests.unit.compose.projects import Shop
 
@@ -47,9 +47,9 @@ def deployed(shop: Shop, tmp_path: Path):
 def test_the_job_builds_the_same_and_needs_only_the_variables_of_builds(deployed, monkeypatch) -> None:
     plan, rights, folder = deployed
     with pytest.raises(UserError, match=r"made its images with API\. Set"):
-        release._sources(rights, folder)
+        from_ci._sources(rights, folder)
     monkeypatch.setenv("API", "production")
-    found = {name: repr(one).replace("/checkout", "/shop") for name, one in release._sources(rights, folder).items()}
+    found = {name: repr(one).replace("/checkout", "/shop") for name, one in from_ci._sources(rights, folder).items()}
     assert found == {one.name: repr(one.source) for one in plan.applications}
 
 

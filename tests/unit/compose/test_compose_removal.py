@@ -6,11 +6,12 @@ from typing import Any
 
 import pytest
 
-from freehold.compose import record, removal
-from freehold.controller import playbooks
+from freehold.compose import record
+from freehold.connect import playbooks
+from freehold.deploy import removal
 from freehold.errors import UserError
-from freehold.operations.deploys.broken import Broken
 from freehold.operations.platform import converge
+from freehold.operations.platform.broken import Broken
 
 WEB = {
     "name": "shop-web",

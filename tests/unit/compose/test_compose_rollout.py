@@ -8,9 +8,9 @@ from freehold import paths
 from freehold.compose import record
 from freehold.compose.inventory import Inventory
 from freehold.compose.plan import Plan
-from freehold.compose.rollout import Change, checksum
-from freehold.controller import converged
+from freehold.deploy.rollout import Change, checksum
 from freehold.model.effects import PARTS
+from freehold.state import converged
 
 WEB = {"name": "a-web", "image": "a@1", "settings": {"A": "1"}, "routes": [{"path": "/"}]}
 STORED = {"a-web": {"BY_HAND": "1"}, "b-web": {"KEY": "2"}}

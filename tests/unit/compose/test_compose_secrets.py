@@ -13,14 +13,15 @@ from hypothesis import given
 from hypothesis import settings as trials
 from hypothesis import strategies as st
 
-from freehold.compose import record, settings
+from freehold.compose import record
 from freehold.compose.plan import Plan
-from freehold.controller.vault import Vault
+from freehold.compose.translate import settings
 from freehold.errors import UserError
+from freehold.inventory.vault import Vault
 from freehold.model.files import VARIABLES
 from freehold.operations.services import remote
-from freehold.service_data import compose_entries
-from freehold.service_data.compose_entries import EARLIER_KEYS, KEY
+from freehold.state import compose_entries
+from freehold.state.compose_entries import EARLIER_KEYS, KEY
 from tests.unit.compose.projects import Shop, entries, said
 
 WEB = {"name": "shop-web", "image": "shop@1", "settings": {"A": "hunter2"}, "command": ["run"]}

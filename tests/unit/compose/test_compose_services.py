@@ -7,7 +7,7 @@ import pytest
 
 from freehold import paths
 from freehold.compose.inventory import GRANTS
-from freehold.controller import specs
+from freehold.state import specs
 from tests.unit.compose.projects import HOSTS, Shop, entries, said
 from tests.unit.compose.test_compose_grants import printed_grants
 

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from freehold.compose import store_words
+from freehold.compose.translate import store_words
 from tests.unit.compose.projects import Shop, entries, said
 
 QUICK = settings(derandomize=True, max_examples=60, deadline=None, database=None)

@@ -13,9 +13,11 @@ import yaml
 from ansible._internal._templating._engine import TemplateEngine
 from ansible.parsing.dataloader import DataLoader
 
-from freehold.compose import document, extension, keys, record, report
+from freehold.compose import record, report
 from freehold.compose.inventory import Inventory
 from freehold.compose.plan import make
+from freehold.compose.read import document
+from freehold.compose.translate import extension, keys
 from freehold.errors import UserError
 from freehold.model.services import text_problems
 from tests.support.texts import ENDS, ENTRIES, MARK, WHOLE, key_of, places, spoiled

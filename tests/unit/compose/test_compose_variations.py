@@ -5,9 +5,9 @@ import pstats
 
 import pytest
 
-from freehold.compose import document
 from freehold.compose.plan import make
-from freehold.compose.service import Declared
+from freehold.compose.read import document
+from freehold.compose.read.service import Declared
 from tests.unit.compose.projects import DOMAIN, HOSTS, Shop, routes, said
 
 

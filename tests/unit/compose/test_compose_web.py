@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from freehold.compose.service import Declared
+from freehold.compose.read.service import Declared
 from tests.unit.compose.projects import DOMAIN, HOSTS, Shop, entries, routes, said
 
 WEB = "web: {image: app, ports: ['8000:8000']}"

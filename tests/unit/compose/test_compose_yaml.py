@@ -9,7 +9,9 @@ import yaml
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from freehold.compose import outline, parser, report, sources
+from freehold.compose import report
+from freehold.compose.read import outline, parser
+from freehold.deploy import sources
 from freehold.errors import UserError
 from tests.unit.compose.test_compose_grants import printed_grants
 from tests.unit.compose.test_compose_reading import WEB, planned, variables

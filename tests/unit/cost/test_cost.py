@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from freehold.cost import comparison, fleet
 from freehold.cost.prices import Item, Prices, region_of
 

@@ -12,7 +12,7 @@ import pytest
 import yaml
 
 from freehold import cli
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from freehold.cost import fleet, prices
 from freehold.errors import UserError
 

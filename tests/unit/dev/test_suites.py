@@ -14,8 +14,8 @@ import pytest
 from click import BadParameter
 
 from freehold.commands.parameters import SomeOf
-from freehold.controller.progress import Phase
 from freehold.dev import checks, commands, full, suites, testing
+from freehold.terminal.progress import Phase
 from tests import ROOT
 from tests.support import deadline
 

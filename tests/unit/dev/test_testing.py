@@ -11,8 +11,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from freehold.controller.progress import Phase
 from freehold.dev import checks, testing
+from freehold.terminal.progress import Phase
 from tests import ROOT
 from tests.support import deadline
 
@@ -151,7 +151,7 @@ ENDS = """
 import signal, sys
 from pathlib import Path
 from freehold import cli
-from freehold.controller.progress import Phase
+from freehold.terminal.progress import Phase
 from freehold.dev import checks
 
 signal.signal(signal.SIGTERM, cli._end)

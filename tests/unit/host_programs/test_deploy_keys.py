@@ -10,10 +10,11 @@ from typing import Any
 import pytest
 from ansible_collections.freehold.platform.plugins.filter.deploy_keys import deploy_key_problems, deploy_key_rights
 
-from freehold.controller import lines, registries
+from freehold.connect import lines
+from freehold.deploy import key_secret
 from freehold.errors import NoAnswerError, UserError
-from freehold.operations.deploys import key_secret
-from freehold.service_data.image_files import digest_of
+from freehold.images.image_files import digest_of
+from freehold.running import registries
 from freehold_agent.images.storage import Image
 from freehold_agent.keys import program, wishes
 from freehold_agent.processes import FailedError

@@ -13,10 +13,9 @@ from typing import Any
 
 import pytest
 
-from freehold import paths
-from freehold.controller import prerequisites
-from freehold.controller.progress import Phase
+from freehold import paths, prerequisites
 from freehold.model.services import NUMBERS
+from freehold.terminal.progress import Phase
 from freehold_agent.etcd import Etcd, RefusedError, UnreachableError, key_range
 from freehold_agent.jobs.record import Runs
 from freehold_agent.services.record import PREFIX, ChangedMeanwhileError, Record

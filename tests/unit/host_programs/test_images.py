@@ -15,10 +15,11 @@ from pathlib import Path
 
 import pytest
 
-from freehold.controller import playbooks, registries
+from freehold.connect import playbooks
 from freehold.errors import NoAnswerError, UserError
-from freehold.service_data import image_files, image_names, image_sources
-from freehold.service_data.image_files import digest_of
+from freehold.images import image_files, image_names, image_sources
+from freehold.images.image_files import digest_of
+from freehold.running import registries
 from freehold_agent.backup import files as backup
 from freehold_agent.etcd import Etcd, key_range
 from freehold_agent.images import upkeep

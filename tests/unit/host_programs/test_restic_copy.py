@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from freehold.controller import prerequisites
-from freehold.controller.progress import Phase
+from freehold import prerequisites
+from freehold.terminal.progress import Phase
 from freehold_agent.backup import files, host
 
 BUCKET = "volume-pages"

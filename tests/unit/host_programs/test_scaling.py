@@ -13,10 +13,10 @@ from typing import Any
 import pytest
 import yaml
 
-from freehold.controller import prerequisites
-from freehold.controller.progress import phase
+from freehold import prerequisites
 from freehold.dev import checks
 from freehold.model.scaling import spread
+from freehold.terminal.progress import phase
 from freehold_agent import autoscaler
 from freehold_agent.etcd import UnreachableError
 from freehold_agent.replicas import agent as replicas

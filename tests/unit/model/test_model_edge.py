@@ -11,7 +11,7 @@ from ansible_collections.freehold.platform.plugins.filter.edge import (
     wafs,
 )
 
-from freehold.compose.routes import takes
+from freehold.compose.check.routes import takes
 from freehold.model.components import PORTS
 from freehold.model.public_names import users_names
 from freehold.model.services import read_services, text_problems

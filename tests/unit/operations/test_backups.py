@@ -8,10 +8,11 @@ from pathlib import Path
 
 import pytest
 
-from freehold.controller import controller_state, inventory_cache, resolved
 from freehold.errors import UserError
+from freehold.inventory import inventory_cache, resolved
 from freehold.operations.backup import backups, recovery, recovery_sheet, restore
 from freehold.operations.backup.recovery_sheet import Sheet
+from freehold.state import controller_state
 from tests.support import plugins
 
 PLACE = {"url": "sftp://keeper@example.org/shop", "private_key": "-----BEGIN\nä: #{{ x }}\n", "host_key": "007"}

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from freehold.errors import UserError
-from freehold.operations.deploys.broken import Broken
+from freehold.operations.platform.broken import Broken
 
 
 def reported(*names: str, unprepared: tuple[str, ...] = ()) -> Broken:

@@ -2,9 +2,9 @@
 
 import pytest
 
-from freehold.controller import playbooks
-from freehold.operations.deploys import changed_images
-from freehold.service_data import image_names
+from freehold.connect import playbooks
+from freehold.images import image_names
+from freehold.operations.platform import changed_images
 
 
 @pytest.mark.parametrize(

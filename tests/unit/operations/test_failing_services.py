@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from freehold.controller import inventory_cache, resolved
+from freehold.inventory import inventory_cache, resolved
 from freehold.operations.monitoring import probe, service_status, status, status_page
 from freehold_agent.waiting import wait_for
 from tests.unit.operations.test_status import ANSWERS, HOSTS

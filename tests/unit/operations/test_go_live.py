@@ -13,7 +13,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from freehold.controller import inventory_cache, resolved
+from freehold.inventory import inventory_cache, resolved
 from freehold.operations.backup import backups, recovery_sheet
 from freehold.operations.backup.backup_protection import Protection, State
 from freehold.operations.monitoring import go_live, status

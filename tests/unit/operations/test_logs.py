@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from freehold.controller import resolved
+from freehold.inventory import resolved
 from freehold.operations.monitoring import logs
 
 PROGRAMS = {

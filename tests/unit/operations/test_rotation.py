@@ -8,14 +8,15 @@ import pytest
 import yaml
 
 from freehold import paths
-from freehold.controller import playbooks, secrets, specs
-from freehold.controller.progress import CommandError
-from freehold.controller.vault import Vault, changed
+from freehold.connect import playbooks
 from freehold.errors import UserError, WrongValueError
+from freehold.inventory.vault import Vault, changed
 from freehold.operations.backup import backups, recovery_sheet
 from freehold.operations.backup.recovery_sheet import Sheet
 from freehold.operations.security import rotation
 from freehold.sample import shop
+from freehold.state import secrets, specs
+from freehold.terminal.progress import CommandError
 from tests import ROOT
 
 NAME = "production"

@@ -9,12 +9,12 @@ import click
 import pytest
 
 from freehold import cli, paths
-from freehold.controller import playbooks
-from freehold.controller.vault import Vault
+from freehold.connect import playbooks
 from freehold.errors import UserError
+from freehold.inventory.vault import Vault
 from freehold.operations.services import service_secrets
 from freehold.operations.services.service_secrets import MAX_BYTES, MAX_VERSIONS, Named
-from freehold.service_data.secret_versions import VARIABLE, current, versions
+from freehold.state.secret_versions import VARIABLE, current, versions
 
 SERVICE = "orders-api"
 

@@ -13,11 +13,12 @@ from typing import Any
 import pytest
 import yaml
 
-from freehold import paths
-from freehold.controller import etcd_keys, inventory_cache, prerequisites, resolved
-from freehold.controller.progress import phase
+from freehold import paths, prerequisites
 from freehold.dev import checks
+from freehold.inventory import inventory_cache, resolved
 from freehold.operations.monitoring import probe, service_status, status, status_page
+from freehold.running import etcd_keys
+from freehold.terminal.progress import phase
 
 # By series; hosts report what is theirs, and both autoscalers the same.
 SEEN = {

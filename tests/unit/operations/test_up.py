@@ -5,10 +5,10 @@ from pathlib import Path
 import pytest
 
 from freehold import paths
-from freehold.controller.progress import Phase
 from freehold.errors import UserError
 from freehold.operations.monitoring import status
 from freehold.operations.platform import up
+from freehold.terminal.progress import Phase
 from tests.unit.operations.test_failing_services import WEB, host
 
 

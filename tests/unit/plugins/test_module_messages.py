@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 
 ANSIBLE = ("ansible", "localhost", "-i", "localhost,", "-c", "local", "-vvv")
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from freehold.controller import playbooks
+from freehold.connect import playbooks
 from freehold.paths import HOME
 
 USER = {"owner": str(os.getuid()), "group": str(os.getgid()), "mode": "0600"}

@@ -1,7 +1,7 @@
 """Take images from the controller, on the standard input of an SSH login.
 
 The host greets first. Each request is a line of JSON with `do`, followed by `size` bytes. Each answer is a line of
-JSON with `result` or `error`. freehold/controller/registries.py is the other side.
+JSON with `result` or `error`. freehold/running/registries.py is the other side.
 """
 
 from __future__ import annotations

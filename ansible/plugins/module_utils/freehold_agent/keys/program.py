@@ -114,7 +114,7 @@ class Key:
         session.serve(own, images.peers_of(settings), check)
 
     def turn(self) -> None:
-        """Print what freehold/operations/deploys/releases.py expects, but not who has the lock."""
+        """Print what freehold/deploy/releases.py expects, but not who has the lock."""
         try:
             with suppress(FileNotFoundError), open(self.settings["turn"], "rb") as file:
                 fcntl.flock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)

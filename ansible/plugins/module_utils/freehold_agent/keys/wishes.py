@@ -10,7 +10,7 @@ from typing import Any
 from ..processes import FailedError
 
 Json = Mapping[str, Any]
-# Below `applied`, after the name of a project. freehold/compose/sources.py writes it.
+# Below `applied`, after the name of a project. freehold/deploy/sources.py writes it.
 SOURCES = "/sources"
 
 

@@ -1,0 +1,1 @@
+"""Let Docker Compose read the files of a project, and give their services a typed form."""

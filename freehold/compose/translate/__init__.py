@@ -1,0 +1,1 @@
+"""Turn each key of a Compose service into keys of its entry."""

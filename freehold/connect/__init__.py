@@ -1,0 +1,1 @@
+"""Reach the hosts: SSH, playbooks and their events, and the cluster lock."""

@@ -1,1 +1,0 @@
-"""What all operations build on: playbooks, SSH, secrets, the state folder and terminal output."""

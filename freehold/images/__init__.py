@@ -1,0 +1,1 @@
+"""Container images on this machine: in an engine, in files and in other registries."""

@@ -1,1 +1,0 @@
-"""Facts about services that plugins and commands share: numbers, images, secrets and the forms of values."""

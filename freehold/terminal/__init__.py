@@ -1,0 +1,1 @@
+"""What commands print, and the progress of their phases."""
