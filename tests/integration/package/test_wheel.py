@@ -35,11 +35,16 @@ def test_the_wheel_has_every_role_plugin_and_playbook(wheel: Path) -> None:
     """Folders of the repository are mapped to those of the collection by links; only tests of roles are left out."""
     with zipfile.ZipFile(wheel) as archive:
         names = set(archive.namelist())
-    wanted = {
-        name.replace("ansible/plugins/", "plugins/").replace("ansible/", "playbooks/")
-        for name in tracked("roles", "ansible/*.yml", "ansible/tasks", "ansible/plugins")
-        if "/molecule/" not in name and not name.startswith("ansible/collections/")
+    folders = {
+        "ansible/plugins/": "plugins/",
+        "ansible/": "playbooks/",
+        "freehold_agent/": "plugins/module_utils/freehold_agent/",
     }
+    wanted = {
+        re.sub("^(" + "|".join(folders) + ")", lambda found: folders[found[0]], name)
+        for name in tracked("roles", "ansible/*.yml", "ansible/plugins", "freehold_agent")
+        if "/molecule/" not in name and not name.startswith("ansible/collections/")
+    } - {"plugins/module_utils/freehold_agent"}
     for link in [name for name in wanted if (paths.HOME / name).is_dir()]:
         wanted ^= {link, *(f"{link}/{file.name}" for file in (paths.HOME / link).iterdir())}
     assert wanted

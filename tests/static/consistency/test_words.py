@@ -109,7 +109,7 @@ TEXTS: dict[str, Callable[[], Iterator[Text]]] = {
     ),
     "refusals": lambda: values(lambda key, _: key == "msg", "roles/*/vars/main.yml", "ansible/**/*.yml"),
     "commands": lambda: messages("freehold/**/*.py"),
-    "modules": lambda: messages("ansible/plugins/**/*.py"),
+    "modules": lambda: messages("ansible/plugins/**/*.py", "freehold_agent/**/*.py"),
     "order service": lambda: messages("app/src/**/*.py"),
     "dashboards": lambda: messages("dashboards/**/*.py"),
 }
