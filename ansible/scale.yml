@@ -80,7 +80,7 @@
   import_playbook: turn.yml
 
 - name: Scale what the arguments name
-  import_playbook: "scale_{{ 'app_hosts' if app_hosts is defined
+  import_playbook: "internal/scale_{{ 'app_hosts' if app_hosts is defined
                     else 'postgres_replicas' if postgres_replicas is defined
                     else 'valkey_shards' if valkey_shards is defined
                     else 'rabbitmq_brokers' if rabbitmq_brokers is defined else 'service' }}.yml"

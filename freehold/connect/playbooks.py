@@ -72,7 +72,7 @@ def _has_utf8_locale() -> bool:
 
 def playbook(name: str) -> str:
     """Return what ansible-playbook calls a playbook: its file in the clone, or its name in the collection elsewhere."""
-    return f"ansible/{name}.yml" if paths.project() == paths.HOME else f"freehold.platform.{name}"
+    return f"ansible/{name}.yml" if paths.project() == paths.HOME else f"freehold.platform.{name.replace('/', '.')}"
 
 
 def extra_variables(values: Mapping[str, object] | None) -> tuple[str, ...]:
@@ -145,7 +145,7 @@ def variables(
     Raises InventoryError if the inventory cannot be read, has no such host, or has a variable that cannot be evaluated.
     """
     asked = extra_variables({**(given or {}), "asked_hosts": hosts, "asked_names": names})
-    found = answers(inventory, hosts, "variables", *asked)
+    found = answers(inventory, hosts, "internal/variables", *asked)
     for host, answer in found.items():
         if answer.get("failed"):
             raise InventoryError(f"inventories/{inventory}, {host}: {answer['msg']}")

@@ -86,7 +86,7 @@ def test_an_unreachable_broker_is_removed_only_if_it_has_stopped(
     _, ask, refuse = read("roles/rabbitmq/tasks/leave.yml")
     ask |= {"ansible.builtin.command": {"argv": ["echo", answer]}, "delegate_to": remaining}
     role(tmp_path, "rabbitmq", leave=[PING, ask, refuse])
-    plays = [read("ansible/scale_rabbitmq_brokers.yml")[1], play("data1", fail())]
+    plays = [read("ansible/internal/scale_rabbitmq_brokers.yml")[1], play("data1", fail())]
     assert list(run(plays, "data1\n[scale_leaving]\ndead\nbroker2")) == failed
 
 
@@ -133,5 +133,7 @@ def test_the_primary_moves_without_an_identity_host(tmp_path: Path, run: Run, is
 
 
 def test_no_play_both_ignores_unreachable_hosts_and_ends_at_them() -> None:
-    plays = [one for file in (ROOT / "ansible").glob("*.yml") for one in read(str(file))]
+    plays = [
+        one for file in [*ROOT.glob("ansible/*.yml"), *ROOT.glob("ansible/internal/*.yml")] for one in read(str(file))
+    ]
     assert [one["name"] for one in plays if one.get("ignore_unreachable") and one.get("any_errors_fatal")] == []

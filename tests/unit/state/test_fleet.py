@@ -430,7 +430,7 @@ def refusals(tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
     One run checks them all: each case is a host with these variables, and runs the plays that otherwise run once.
     """
     folder = tmp_path_factory.mktemp("refused")
-    files = ("scale.yml", "scale_hosts_start.yml")
+    files = ("scale.yml", "internal/scale_hosts_start.yml")
     plays = [play for name in files for play in yaml.safe_load((ROOT / "ansible" / name).read_text(encoding="utf-8"))]
     checks = [play for play in plays if play["name"] in {"Check the arguments", "Record the number of hosts"}]
     for play in checks:

@@ -14,7 +14,7 @@
     - role: topology
   tasks:
     - name: Check this controller's downloads
-      ansible.builtin.import_tasks: tasks/downloads.yml
+      ansible.builtin.import_tasks: ../tasks/downloads.yml
       when: not ansible_check_mode
 
 - name: Record the number of hosts

@@ -1,1 +1,0 @@
-../../../../../scale_app_hosts.yml

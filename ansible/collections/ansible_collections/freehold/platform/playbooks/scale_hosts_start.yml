@@ -1,1 +1,0 @@
-../../../../../scale_hosts_start.yml

@@ -1,1 +1,0 @@
-../../../../../scale_postgres_replicas.yml

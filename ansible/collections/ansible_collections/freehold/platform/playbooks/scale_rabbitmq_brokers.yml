@@ -1,1 +1,0 @@
-../../../../../scale_rabbitmq_brokers.yml

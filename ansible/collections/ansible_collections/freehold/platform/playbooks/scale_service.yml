@@ -1,1 +1,0 @@
-../../../../../scale_service.yml

@@ -1,1 +1,0 @@
-../../../../../scale_valkey_shards.yml
