@@ -13,7 +13,7 @@ COMMANDS := up prepare secrets validate preflight converge down clean \
   autoscale orders token bucket psql import remove cost prices \
   access invite waf bans purge update drain resume replace-ca upgrade-postgres backup backups restore \
   test test-full bench drill docs dashboards
-TIERS := test-lint test-app test-roles test-system test-vm
+TIERS := test-lint test-app test-roles test-system
 
 .PHONY: help venv requirements $(COMMANDS) $(TIERS)
 

@@ -8,15 +8,15 @@ import pytest
 
 from freehold.connect.playbooks import KNOWN_WARNING
 from freehold.lab import cgroups
-from freehold.locks import locked
-from tests.support import deadline, ledger, speed, watch
+from tests.support import ledger, speed, watch
 from tests.support import site as sites
 from tests.support.orders import Load
-from tests.support.speed import LEAST_RATE
 
 # Requests per second: orders alone during a fault or a deploy, and requests of all kinds, one in ten an order, while
 # hosts are added and removed. The lower numbers are used only to measure what a request costs.
 ORDERS, REQUESTS = (20.0, 50.0), (50.0, 200.0)
+# Also the slowest machine gets these.
+FEWEST = 5
 PROBE_SECONDS = 8
 # The share of the idle CPU time that requests may take. The rest is for hosts that start and for leader elections.
 # Playbooks that create hosts have a lower priority than the lab.
@@ -25,10 +25,9 @@ SHARE = 0.6
 CALM_SHARE = 0.85
 
 
-def pytest_configure(config: pytest.Config) -> None:
-    """Add the time limits of `make test`, and keep a warning out of what Ansible's programs print."""
+def pytest_configure() -> None:
+    """Keep a warning out of what Ansible's programs print."""
     os.environ.update(KNOWN_WARNING)
-    config.pluginmanager.register(deadline)
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
@@ -93,13 +92,11 @@ def calm_rate(site: sites.Site) -> float:
 def _borne(site: sites.Site, probes: tuple[float, float], share: float, *, mixed: bool = False) -> float:
     """Return the requests per second that take this share of the CPU time that the lab at rest leaves idle.
 
-    Skips the test if there are too few. When all CPU time is used, requests fail for that reason alone, and the test
-    shows nothing about the fault.
+    When all CPU time is used, requests fail for that reason alone, and the test shows nothing about the fault.
     """
     skus = ("PROBE-1",)
     ledger.stock_up(site, skus)
-    with locked(deadline.LINTING):  # linters would take all idle CPU time
-        time.sleep(5)
+    time.sleep(5)
     rest = speed.idle_processors(PROBE_SECONDS)
     taken = []
     fewer, most = probes
@@ -112,6 +109,4 @@ def _borne(site: sites.Site, probes: tuple[float, float], share: float, *, mixed
         f"of {rest:.2f} processors idle at rest {fewer:g} requests a second take {taken[0]:.2f} "
         f"and {most:g} {taken[1]:.2f}: {borne:.0f} are borne"
     )
-    if borne < LEAST_RATE:
-        pytest.skip(f"{deadline.TOO_BUSY}: it takes {borne:.0f} requests a second, and {LEAST_RATE:.0f} are needed")
-    return float(round(min(borne, most)))
+    return float(round(min(max(borne, FEWEST), most)))

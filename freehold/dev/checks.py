@@ -10,15 +10,11 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from freehold import paths, prerequisites
-from freehold.dev.suites import SUITE_OF
 from freehold.terminal.progress import CommandError, Phase, console, notes, phase
-from tests.support.deadline import TOO_SLOW
 
 BUILD = paths.HOME / "build"
 LOGS = BUILD / "log"
 FATAL = re.compile(r"^ *fatal: ", re.MULTILINE)
-# The end of the reason of a test that belongs to a topic of the longer tests.
-TOPIC = re.compile(r"make test-full PART=([\w-]+)$")
 COMPLAINT = 600  # characters of what a test that failed says
 
 
@@ -130,26 +126,19 @@ def attempt(name: str, work: Callable[[Phase], Result]) -> tuple[Result, str]:
     return result, f"{name:<20} {result!s:<40} {time.monotonic() - started:6.0f} s"
 
 
-def _skip_lines(skipped: list[tuple[str, str]], suites: Iterable[str]) -> Iterator[str]:
-    """Yield a line for each suite that was left out on purpose, then one for each other reason to skip tests."""
-    left_out, others = set(suites), defaultdict[str, list[str]](list)
+def _skip_lines(skipped: list[tuple[str, str]]) -> Iterator[str]:
+    """Yield a line for each reason to skip tests."""
+    by_reason = defaultdict[str, list[str]](list)
     for name, reason in skipped:
-        if (topic := TOPIC.search(reason)) and TOO_SLOW not in reason:
-            left_out.add(SUITE_OF[topic[1]])
-        else:
-            others[reason].append(name)
-    yield from (f"left out: make test-full PART={suite}" for suite in sorted(left_out))
-    for reason, (first, *more) in others.items():
+        by_reason[reason].append(name)
+    for reason, (first, *more) in by_reason.items():
         yield f"skipped: {first}{f' and {len(more)} more' if more else ''}: {reason}"
 
 
-def summarise(ended: list[tuple[Result, str]], left_out: Iterable[str] = ()) -> bool:
-    """Print the line of each tier or topic, then what was left out and what failed. Return whether nothing failed.
-
-    `left_out` names suites that did not run, in addition to those that skipped tests name.
-    """
+def summarise(ended: list[tuple[Result, str]]) -> bool:
+    """Print the line of each tier or topic, then what was skipped and what failed. Return whether nothing failed."""
     total = sum((result for result, _ in ended), Result())
-    console.print("\n".join(["", *(line for _, line in ended), *_skip_lines(total.skipped, left_out)]), markup=False)
+    console.print("\n".join(["", *(line for _, line in ended), *_skip_lines(total.skipped)]), markup=False)
     # Last, and one line each, because CI shows only the end of a long output.
     for name, complaint in total.complaints:
         console.print(f"failed: {name}: {' '.join(complaint.split())[:COMPLAINT]}", markup=False, soft_wrap=True)

@@ -22,7 +22,7 @@ def _roles() -> list[str]:
 
 
 def _tiers() -> dict[str, str]:
-    return {name: str(tier.__doc__).partition("\n")[0] for name, tier in (testing.TIERS | testing.SLOW).items()}
+    return {name: str(tier.__doc__).partition("\n")[0] for name, tier in testing.TIERS.items()}
 
 
 def _suites() -> dict[str, str]:
@@ -40,7 +40,7 @@ def _suites() -> dict[str, str]:
             nargs=-1,
             type=OneOf("tier", _tiers),
             example="roles",
-            help="Tiers to run. The default is all but vm.",
+            help="Tiers to run. The default is all.",
         ),
         Option(
             ["--role"], envvar="ROLE", type=OneOf("name", _roles), default="", example="etcd", help="Only this role."
@@ -50,8 +50,7 @@ def _suites() -> dict[str, str]:
 )
 def _test(tiers: tuple[str, ...], role: str) -> int:
     """Run the tests for every change, in four tiers."""
-    left_out = () if tiers else suites.SUITES.keys() - {suites.QUICK}
-    return 0 if testing.run(tiers or testing.TIERS, role, left_out) else 1
+    return 0 if testing.run(tiers or testing.TIERS, role) else 1
 
 
 @COMMANDS.command(
@@ -116,15 +115,15 @@ def _drill(inventory: str, name: str) -> int:
             envvar="PART",
             type=SomeOf("suites", _suites),
             default="",
-            example="deploys,hosts",
-            help="Only these suites or topics.",
+            example="deploys,aws",
+            help="Suites or topics. The default is all suites that need no special machines.",
         ),
         ANY_INVENTORY,
     ],
 )
 def _test_full(names: list[str]) -> int:
     """Run the longer tests, suite by suite."""
-    return 0 if full.run(names or suites.SUITES) else 1
+    return 0 if full.run(names or suites.FULL) else 1
 
 
 @COMMANDS.command("docs", works_on="clone", params=[ANY_INVENTORY])

@@ -1,4 +1,4 @@
-"""`make test-full`: run suites topic by topic, and keep the result of each topic in build/full.json."""
+"""`make test-full`: run suites topic by topic, and keep the result of each topic in tests/results.json."""
 
 import json
 import os
@@ -11,21 +11,23 @@ from itertools import pairwise
 
 from freehold import prerequisites
 from freehold.dev import suites, testing
-from freehold.dev.checks import BUILD, COMPLAINT, Check, Result, attempt, install, pytest, run_checks, summarise
+from freehold.dev.checks import Check, Result, attempt, install, pytest, run_checks, summarise
 from freehold.terminal.progress import Phase
-from tests.support import deadline
 
 # Names a topic in pytest's environment: only the slow tests of that topic run.
 TOPIC = "FREEHOLD_PART"
-RECORD = BUILD / "full.json"
-RELEASES = ("fe09598", "5730d212")
+RECORD = testing.ROOT / "tests" / "results.json"
+RELEASES = ("fe09598", "5730d212", "2688d7d7")
 # These need a host for each job.
-NINE_HOSTS = {"watching", "services", "tiers", "lab", "scaling", "stores", "hosts-replaced", "hosts", "aws-host"}
+NINE_HOSTS = {*suites.topics("nine-hosts"), "aws-host"}
+# Each topic selects its tests from all of these.
+FOLDERS = ["tests/integration", *testing.IN_LAB]
 PROGRAMS = {
     "valkey": {"npm": "npm"},
     "servers-dns": {"/usr/share/doc/libnss-wrapper": "libnss-wrapper", "curl": "curl"},
     "routed-network": {"wirefilter": "vde-wirefilter", "vde_plug": "vdeplug"},
     "arm": {**prerequisites.IMAGE, "qemu-aarch64-static": "qemu-user-static"},
+    "vm": prerequisites.VM,
     "vm-host": prerequisites.VM,
 }
 
@@ -40,24 +42,21 @@ def _upgrade(current: Phase) -> Result:
 
 
 def _without_lab(topic: str, current: Phase) -> Result:
-    return run_checks([pytest(topic, ["tests/integration"], os.environ | {TOPIC: topic})], current)
+    return run_checks([pytest(topic, FOLDERS, os.environ | {TOPIC: topic})], current)
 
 
 def _in_empty_lab(topic: str, current: Phase) -> Result:
     with testing.lab("test", current) as env:
-        return run_checks([pytest(topic, ["tests/integration"], env | {TOPIC: topic})], current)
+        return run_checks([pytest(topic, FOLDERS, env | {TOPIC: topic})], current)
 
 
 # The topics that need no running platform from here, and how each runs.
 ALONE: dict[str, Callable[[Phase], Result]] = {
-    "lint": testing.lint,
-    "system": testing.system,
     "app": partial(testing.app, everything=True),
     "roles": partial(testing.roles, everything=True),
-    "vm": testing.vm,
     "upgrade": _upgrade,
-    **{one: partial(_without_lab, one) for one in ("aws", "aws-three", "package", "idle-stores", "arm")},
-    **{one: partial(_in_empty_lab, one) for one in ("empty", "recovery", "laptop")},
+    **{one: partial(_without_lab, one) for one in ("aws-nine", "aws-three", "package", "idle-stores", "arm", "vm")},
+    **{one: partial(_in_empty_lab, one) for one in ("containers", "empty", "recovery", "laptop")},
     **{one: partial(_in_empty_lab, one) for one in ("servers", "servers-habits", "servers-dns")},
     **{one: partial(_in_empty_lab, one) for one in ("networks", "routed-network", "vm-host")},
 }
@@ -81,8 +80,7 @@ class _Runner(ExitStack):
             if topic in ALONE:
                 return ALONE[topic](current)
             env = env or self.enter_context(testing.lab("test", current, _layout(topic)))
-            folders = [*testing.IN_LAB, "tests/system/edge", "tests/system/applications"]
-            result = testing.on_platform(topic, folders, current, env, {TOPIC: topic})
+            result = testing.on_platform(topic, FOLDERS, current, env | {TOPIC: topic})
             if not result.failed and _layout(following) == _layout(topic):
                 self.env = env
             return result
@@ -95,34 +93,17 @@ def _git(*arguments: str) -> str:
     return subprocess.check_output(["git", *arguments], text=True, cwd=testing.ROOT).strip()
 
 
-def _verdict(result: Result) -> str:
-    if result.failed:
-        return "failed"
-    return "incomplete" if any(deadline.TOO_BUSY in reason for _, reason in result.skipped) else "passed"
-
-
 def _recorded(topic: str, work: Callable[[Phase], Result]) -> tuple[Result, str]:
-    """Run a topic, and put its result into build/full.json, next to those of the others."""
+    """Run a topic, and put its result into the record, next to those of the others."""
     started = time.time()
     # What was tested is what lay here at the start.
-    commit, changed = _git("rev-parse", "HEAD"), bool(_git("status", "--porcelain"))
+    is_changed = _git("status", "--porcelain", "--", f":!{RECORD.relative_to(testing.ROOT)}")
+    commit = _git("rev-parse", "--short", "HEAD") + (" with changes" if is_changed else "")
     result, line = attempt(topic, work)
-    known = json.loads(RECORD.read_text(encoding="utf-8")) if RECORD.exists() else {}
-    known[topic] = {
-        "commit": commit,
-        "uncommitted_changes": changed,
-        "started": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(started)),
-        "seconds": round(time.time() - started),
-        "result": _verdict(result),
-        "passed": result.passed,
-        "failed": result.failed,
-        "skipped": len(result.skipped),
-        "failures": [f"{test}: {' '.join(said.split())[:COMPLAINT]}" for test, said in result.complaints],
-    }
-    RECORD.parent.mkdir(exist_ok=True)
-    temporary = RECORD.with_suffix(".new")
-    temporary.write_text(json.dumps(known, indent=2) + "\n", encoding="utf-8")
-    temporary.replace(RECORD)
+    known = json.loads(RECORD.read_text(encoding="utf-8"))
+    known[topic] = f"{commit}, {time.strftime('%F')}, {(time.time() - started) / 60:.0f} minutes: {result}"
+    rows = {one: known.get(one, "no result") for one in suites.SUITE_OF}
+    RECORD.write_text(json.dumps(rows, indent=2) + "\n", encoding="utf-8")
     return result, line
 
 

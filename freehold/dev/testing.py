@@ -1,14 +1,12 @@
-"""The four tiers of tests: what each runs, on which lab, and which run at the same time."""
+"""The tiers of `make test`: what each runs, and on which lab."""
 
 import json
-import math
 import os
 import re
 import shutil
 import subprocess
 import sys
-import time
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
 from contextlib import contextmanager
 from dataclasses import replace
@@ -21,57 +19,26 @@ from freehold import paths, prerequisites
 from freehold.connect import playbooks
 from freehold.dev.checks import LOGS, Check, Result, attempt, install, pytest, run_checks, summarise
 from freehold.lab import Lab, cgroups, lab_name, layouts, network
-from freehold.locks import locked
 from freehold.state import secrets, specs
 from freehold.state.state_folders import LAB_INVENTORY
 from freehold.terminal.progress import Phase, notes
-from tests.support.deadline import END, LINTING, TOO_SLOW, UNTIL
 
 ROOT = paths.HOME
-# `make test` has to end within 90 minutes, also on a slow machine. After these minutes it starts no other role, and no
-# other test of the whole system. After the last, it interrupts such a test. The summary names what it left out.
-ROLES_MINUTES, SYSTEM_MINUTES, END_MINUTES = 45, 70, 84
-STARTED = "FREEHOLD_TESTS_STARTED"
-# The tier `system` tests these on the whole platform: the edge, dashboards, logs, traces, logins, images, replicas and
-# metrics, a restored backup, and stores and a virtual IP that lose a host during orders.
-SHOWN_BY_SYSTEM = {
-    "autoscaler",
-    "backup",
-    "etcd",
-    "grafana",
-    "haproxy",
-    "host_proxy",
-    "jaeger",
-    "keepalived",
-    "keycloak",
-    "node_exporter",
-    "oauth2_proxy",
-    "patroni",
-    "pgbouncer",
-    "podman",
-    "prometheus",
-    "rabbitmq",
-    "registry",
-    "service",
-    "swift",
-    "syslog_ng",
-    "valkey",
-    "victorialogs",
-}
-# No installation has these unless its inventory asks for them.
-OPTIONAL = {"edge_bgp", "edge_cache", "edge_dns", "loki", "openbao", "waf"}
-# The roles whose scenarios `make test` leaves out, and why.
-LEFT_OUT = dict.fromkeys(SHOWN_BY_SYSTEM, "the tier system shows it at work") | dict.fromkeys(OPTIONAL, "optional")
+# The roles of `make test`. Its lab shows the others at work, and the topic `roles` runs all scenarios.
+FEW_ROLES = ("topology", "base", "pki", "alertmanager")
 # The tests of the tier `lint`. In one process, they would leave a core idle at the end.
 LAB_FREE = {
+    "unit": ["tests/unit"],
     "inventory": ["tests/static/inventory"],
     "snapshots": ["tests/static/snapshots"],
-    "unit": ["tests/unit", "tests/static/consistency"],
-    "aws": ["tests/integration/aws"],
-    "package": ["tests/integration/package", "tests/static/vagrant", "tests/static/docs"],
+    "integration": ["tests/integration"],
+    "files": ["tests/static/consistency", "tests/static/vagrant", "tests/static/docs"],
 }
 # Those of the tier `system`, in this order. `freehold up` runs tests/smoke itself.
-IN_LAB = ["tests/integration/lab", *(f"tests/system/{one}" for one in ("platform", "chaos", "drills", "operations"))]
+IN_LAB = [f"tests/system/{one}" for one in ("platform", "edge", "applications", "chaos", "drills", "operations")]
+QUICK = ["-m", "not slow"]
+# A test that takes this long hangs. pytest then prints its stack and fails, before CI is cut off without a word.
+HANGING = ["-o", "faulthandler_timeout=1500", "-o", "faulthandler_exit_on_timeout=true"]
 
 
 def tracked(*patterns: str) -> list[str]:
@@ -106,10 +73,9 @@ def lint(current: Phase) -> Result:
         Check("shellcheck", ["shellcheck", "--external-sources", *shell]),
         Check("alert rules", [promtool, "check", "rules", *map(str, specs.rule_files())]),
         Check("alert tests", [promtool, "test", "rules", *tracked("tests/static/alerts/*.yml")]),
-        *(pytest(f"pytest {name}", folders) for name, folders in LAB_FREE.items()),
+        *(pytest(f"pytest {name}", [*QUICK, *HANGING, *folders]) for name, folders in LAB_FREE.items()),
     ]
-    with locked(LINTING):
-        return run_checks([replace(check, is_patient=True) for check in checks], current)
+    return run_checks([replace(check, is_patient=True) for check in checks], current)
 
 
 def app(current: Phase, *, everything: bool = False) -> Result:
@@ -127,28 +93,20 @@ def app(current: Phase, *, everything: bool = False) -> Result:
         return run_checks(halves, current)
 
 
-def server(current: Phase) -> Result:
-    """Install the whole platform on a server that looks like one from a cloud."""
-    with lab("server", current) as env:
-        # Tests of other labs, which may run meanwhile, have tighter time limits than an installation.
-        patient = {cgroups.SHARES: str(cgroups.HOSTS_CPU_SHARES // 4)}
-        return run_checks([pytest("existing server", ["tests/integration/servers"], env | patient)], current)
-
-
 def roles(current: Phase, only: str = "", *, everything: bool = False) -> Result:
     """Test roles on their own hosts.
 
     Molecule runs one scenario for each role, on one lab that all share; three at a time if they use different hosts. If
-    one role or everything is asked for, each also shows that a check and a second run change nothing. Otherwise this
-    leaves out optional roles, and those that the tier `system` tests on the whole platform.
+    one role or everything is asked for, each also shows that a check and a second run change nothing.
     """
-    everything = everything or bool(only or os.environ.get("FREEHOLD_FULL"))
+    everything = everything or bool(only)
     names = [Path(path).parts[1] for path in tracked("roles/*/molecule/default/verify.yml")]
-    names = [name for name in sorted(names, key=_place_in_site) if name == only or not only]
-    left_out = [] if everything else [name for name in names if name in LEFT_OUT]
-    names = [name for name in names if name not in left_out]
-    with lab("roles", current, "nine") as env:
-        _build_images(env, current, "roles")
+    names = sorted([only] if only else names if everything else FEW_ROLES, key=_place_in_site)
+    # The few roles use the images of the tier `system`.
+    with lab("roles", current, "nine" if everything else layouts.DEFAULT) as env:
+        fetch = [sys.executable, "-m", "freehold.artifacts", str(_lab(env).state / "artifacts")]
+        current.run(fetch, LOGS / "roles-artifacts.log", env=env, cwd=ROOT)
+        playbooks.run("image", LAB_INVENTORY, current, LOGS / "roles-image.log", env=env)
         playbooks.run("lab", LAB_INVENTORY, current, LOGS / "roles-lab.log", env=env)
         secrets.generate(_lab(env).state / "secrets.yml")
         image = [sys.executable, "-m", "freehold.app_image", "build"]
@@ -156,12 +114,8 @@ def roles(current: Phase, only: str = "", *, everything: bool = False) -> Result
         groups = _groups(env)
         current.done, current.total = 0, len(names)
         changes = {} if everything else {"FREEHOLD_SEQUENCE": "[prepare, converge, verify]"}
-        until = math.inf if everything else _after(ROLES_MINUTES)
         checks = [_scenario(name, env | changes, groups) for name in names]
-        result = _run_apart(checks, current, until=until)
-        result += _nothing_left(_lab(env))
-        result.skipped += [(f"role {name}", f"{LEFT_OUT[name]}: make test-full PART=roles") for name in left_out]
-        return result
+        return _run_apart(checks, current) + _nothing_left(_lab(env))
 
 
 def _groups(env: dict[str, str]) -> dict[str, list[str]]:
@@ -207,17 +161,11 @@ def _scenario(role: str, env: dict[str, str], groups: dict[str, list[str]]) -> t
     return Check(f"role {role}", ["molecule", "test", "--no-command-borders"], {**env, **changes}, cwd="tests"), hosts
 
 
-def _run_apart(
-    checks: list[tuple[Check, set[str]]], current: Phase, at_once: int = 3, until: float = math.inf
-) -> Result:
-    """Run checks in their order, some at a time, never two that share a host. Skip those that did not start in time."""
+def _run_apart(checks: list[tuple[Check, set[str]]], current: Phase, at_once: int = 3) -> Result:
+    """Run checks in their order, some at a time, never two that share a host."""
     total, waiting, under_way = Result(), list(checks), dict[Future[Result], set[str]]()
     with ThreadPoolExecutor(at_once) as pool:
         while waiting or under_way:
-            if waiting and time.time() > until:
-                total.skipped += [(check.name, f"{TOO_SLOW}: make test-full PART=roles") for check, _ in waiting]
-                waiting.clear()
-                continue
             busy = set().union(*under_way.values())
             free = next((item for item in waiting if not item[1] & busy), None)
             if free and len(under_way) < at_once:
@@ -231,58 +179,18 @@ def _run_apart(
 
 
 def system(current: Phase) -> Result:
-    """Build a lab from nothing, then cut the power of hosts and deploy while orders arrive."""
-    limits = {UNTIL: str(_after(SYSTEM_MINUTES)), END: str(_after(END_MINUTES))}
+    """Build a lab from nothing. Deploy a Compose file, change it, cut the power of a host, and restore a database."""
     with lab("test", current) as env:
-        return on_platform("pytest system", IN_LAB, current, env, limits)
+        return on_platform("pytest system", [*QUICK, *HANGING, *IN_LAB], current, env)
 
 
-def _after(minutes: float) -> float:
-    """Return the time at which `make test` has run for some minutes. `make test-full` never reaches it."""
-    return float(os.environ.get(STARTED, "inf")) + 60 * minutes
-
-
-def on_platform(name: str, folders: list[str], current: Phase, env: dict[str, str], more: dict[str, str]) -> Result:
-    """Bring a lab to what its inventory describes, and run tests on it with more in their environment."""
+def on_platform(name: str, arguments: list[str], current: Phase, env: dict[str, str]) -> Result:
+    """Bring a lab to what its inventory describes, and run pytest on it."""
     total = run_checks([Check("up", [sys.executable, "-m", "freehold", "up"], env)], current)
-    if not total.failed:
-        total += run_checks([pytest(name, folders, env | more)], current)
-        # After the end, pytest skips its own check of what left the lab.
-        if time.time() > float(more.get(END, "inf")):
-            total += _nothing_left(_lab(env))
-    return total
+    return total if total.failed else total + run_checks([pytest(name, arguments, env)], current)
 
 
-def vm(current: Phase) -> Result:
-    """Test the roles of the edge on an emulated machine with its own kernel, which takes nine minutes."""
-    install(prerequisites.VM, current)
-    return run_checks([pytest("pytest vm", ["tests/integration/vm"])], current)
-
-
-def images(current: Phase) -> Result:
-    """Build what the hosts of the tiers `roles` and `system` start from. Most of it is waiting for packages."""
-    with lab("images", current, "nine") as env:
-        _build_images(env, current, "images", "nice", "-n", "19")  # it may compile, and servers are tested meanwhile
-    return Result()
-
-
-def _build_images(env: dict[str, str], current: Phase, name: str, *prefix: str) -> None:
-    """Download the artifacts and build the host images of a lab. Tiers that run together do this once.
-
-    The prefix comes before the command that fetches the programs.
-    """
-    with locked(paths.cache_folder() / "locks" / "tested-images"):
-        fetch = [*prefix, sys.executable, "-m", "freehold.artifacts", str(_lab(env).state / "artifacts")]
-        current.run(fetch, LOGS / f"{name}-artifacts.log", env=env, cwd=ROOT)
-        playbooks.run("image", LAB_INVENTORY, current, LOGS / f"{name}-image.log", env=env)
-
-
-# What `make test` runs.
 TIERS: dict[str, Callable[[Phase], Result]] = {"lint": lint, "app": app, "roles": roles, "system": system}
-# What belongs to `roles`, and can start during `app`.
-AHEAD: dict[str, Callable[[Phase], Result]] = {"images": images, "server": server}
-# What is run only where it is named.
-SLOW: dict[str, Callable[[Phase], Result]] = {"vm": vm}
 
 
 @contextmanager
@@ -312,37 +220,18 @@ def _lab(env: dict[str, str]) -> Lab:
     return Lab(env["FREEHOLD_LAB"])
 
 
-def _tier(name: str, role: str) -> tuple[Result, str]:
-    """Run a tier, and return its result and its line of the summary."""
-    return attempt(f"test-{name}", partial(roles, only=role) if name == "roles" else (TIERS | SLOW | AHEAD)[name])
+def run(names: Collection[str], role: str = "") -> bool:
+    """Run tiers, print the summary, and return whether nothing failed. `role` limits the tier `roles` to that role.
 
-
-def _lanes(names: list[str], role: str) -> tuple[list[str], list[str], list[str]]:
-    """Return three rows of tiers that run at the same time: tests of labs, what belongs to `roles`, and the linters.
-
-    Tests of servers often wait, so the other two rows get the CPU time that they leave. A terminal shows one tier at a
-    time, so there each runs alone.
+    The linters use the CPU time that the tests of servers leave, but they would disturb the times of `system`. A
+    terminal shows one tier at a time, so there each runs alone.
     """
-    # One role needs no whole installation, and `make test-full` has a topic for it.
-    ahead = ["server"] if "roles" in names and not (role or os.environ.get("FREEHOLD_FULL")) else []
-    if notes.is_terminal or not {"app", "roles"} & set(names):
-        return [one for name in names for one in (name, *(ahead if name == "roles" else []))], [], []
-    if ahead or {"app", "roles"} <= set(names):
-        ahead.insert(0, "images")
-    return [name for name in names if name != "lint"], ahead, [name for name in names if name == "lint"]
 
+    def tier(name: str) -> tuple[Result, str]:
+        return attempt(f"test-{name}", partial(roles, only=role) if role and name == "roles" else TIERS[name])
 
-def run(names: Iterable[str], role: str = "", left_out: Iterable[str] = ()) -> bool:
-    """Run tiers, print the summary, and return whether nothing failed. `role` limits the tier `roles` to that role."""
-    os.environ[STARTED] = str(time.time())
-    main, ahead, linters = _lanes(list(names), role)
-    ended = []
-    with ThreadPoolExecutor(2) as pool:
-        others = [pool.submit(lambda row: [_tier(name, role) for name in row], row) for row in (ahead, linters)]
-        for name in main:
-            if name not in {"app", "roles"}:  # no other lab may disturb it
-                wait(others[:1])
-            ended.append(_tier(name, role))
-        ended += [one for other in others for one in other.result()]
-    del os.environ[STARTED]
-    return summarise(ended, left_out)
+    aside = [name for name in names if name == "lint" and not notes.is_terminal]
+    with ThreadPoolExecutor(1) as pool:
+        linted = pool.map(tier, aside)
+        ended = [*(tier(name) for name in names if name not in {*aside, "system"}), *linted]
+    return summarise([*ended, *(tier(name) for name in names if name == "system")])

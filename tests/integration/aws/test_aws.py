@@ -19,7 +19,7 @@ from tests.integration.aws.conftest import Account, tags
 from tests.integration.aws.permissions import denied
 from tests.static.inventory.conftest import run_playbook, variables
 
-pytestmark = pytest.mark.slow("nine minutes", "aws")
+pytestmark = pytest.mark.slow("nine minutes", "aws-nine")
 
 FIXED = {"edge1", "edge2", "ops1", "ops2", "data1", "data2", "data3"}
 CREATE_HOST = "fleet : Create, start or remove the host"

@@ -98,7 +98,7 @@ def disk(tmp_path: Path) -> Iterator[Disk]:
     amazon.close()
 
 
-@pytest.mark.slow("a minute", "aws")
+@pytest.mark.slow("a minute", "aws-nine")
 def test_what_is_on_a_volume_outlives_boots_and_hosts(disk: Disk, tmp_path: Path) -> None:
     """It is formatted once, and belongs to the same user on each host."""
     first = Host(tmp_path / "first", disk)

@@ -14,7 +14,7 @@ from freehold.lab.podman import podman
 from freehold.state.secret_versions import GIVEN, Secret
 from tests.integration.containers.host import REGISTRY, Host, running
 
-pytestmark = pytest.mark.slow("three minutes", "applications")
+pytestmark = pytest.mark.slow("three minutes", "containers")
 
 ENTRIES: list[dict[str, Any]] = yaml.safe_load(Path(__file__).with_name("entries.yml").read_text("utf-8"))
 SECRETS = {"plain": {"KEY": [Secret(1, GIVEN, "", "", "secret").stored()]}}

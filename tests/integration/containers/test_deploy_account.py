@@ -16,7 +16,7 @@ from freehold.model.deploy_keys import ACCOUNT
 from tests.integration.containers.host import Host
 from tests.static.inventory.conftest import PREFIX, Inventory, run_playbook
 
-pytestmark = pytest.mark.slow("one minute", "applications")
+pytestmark = pytest.mark.slow("one minute", "containers")
 
 PODMAN = f"{'sudo ' * bool(os.geteuid())}env CONTAINERS_CONF={paths.cache_folder() / 'containers.conf'} podman"
 # It has no systemd, so the test writes the server's configuration without the role's reload.

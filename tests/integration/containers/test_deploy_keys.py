@@ -34,7 +34,7 @@ from tests.unit.compose.projects import Shop
 from tests.unit.host_programs.test_etcd_client import Connection, connection
 
 __all__ = ["connection", "wheel"]
-pytestmark = pytest.mark.slow("three minutes", "applications")
+pytestmark = pytest.mark.slow("three minutes", "containers")
 
 LABEL = f"test={uuid.uuid4().hex[:8]}"
 OLD = f"shop@sha256:{'0' * 64}"

@@ -22,7 +22,7 @@ from tests.integration.containers import registry_hosts
 from tests.integration.containers.registry_hosts import Host
 from tests.unit.compose.projects import Shop
 
-pytestmark = pytest.mark.slow("one minute", "applications")
+pytestmark = pytest.mark.slow("one minute", "containers")
 
 Hosts = dict[str, Host]
 NAME = f"test-{uuid.uuid4().hex[:8]}"

@@ -48,7 +48,9 @@ def failed_checks(run: Callable[[str], str]) -> set[str]:
 @pytest.mark.parametrize(
     ("servers", "with_habits", "goes_on"),
     [
-        pytest.param(1, True, False, id="one server, with habits"),
+        pytest.param(
+            1, True, False, id="one server, with habits", marks=pytest.mark.slow("7 minutes", "servers-habits")
+        ),
         pytest.param(1, False, True, id="one server", marks=pytest.mark.slow("7 minutes", "servers")),
         pytest.param(MANY, False, True, id="several servers", marks=pytest.mark.slow("15 minutes", "servers")),
         pytest.param(

@@ -1,17 +1,21 @@
 """`make up` upgrades a lab of a release while it is in use. tests/integration/upgrade/run builds that lab."""
 
+import shlex
 import subprocess
+from collections.abc import Iterator
 
 import httpx
 import pytest
 import yaml
 
 from tests import ROOT
-from tests.support import health, ledger
+from tests.support import guestbook, health, ledger
+from tests.support.commands import freehold
 from tests.support.orders import Load
 from tests.support.people import browser, log_in, logging_in, new_user, sign_up
 from tests.support.site import Site
 
+GUESTBOOK = ROOT / "build" / "guestbook"
 SKUS = ("UPGRADE-1", "UPGRADE-2")
 # A second, of all kinds. A machine with two cores serves them next to playbooks that change nine hosts.
 RATE = 10
@@ -39,6 +43,32 @@ def stored(site: Site, client: httpx.Client) -> list[object]:
     return [*shown, site.sql("SELECT id, secret FROM webhook_endpoint")]
 
 
+def in_valkey(site: Site, call: str) -> str:
+    """Return what a method of the guestbook's Valkey returns."""
+    client = "valkey.Valkey(os.environ['QUEUE_HOST'], password=os.environ['QUEUE_PASSWORD'], decode_responses=True)"
+    code = f"import os, valkey; print({client}.{call})"
+    script = "sudo podman ps -q --filter name=guestbook-web | xargs -r -I{} sudo podman exec {} python3 -c "
+    return "".join(site.ask(host, script + shlex.quote(code)) for host in site.groups["app"]).strip()
+
+
+@pytest.fixture
+def project(site: Site) -> Iterator[None]:
+    """Check that a Compose project of the release keeps its data in the upgrade, and in its next deploy."""
+    if not GUESTBOOK.exists():
+        yield
+        return
+    guests, starts = guestbook.sign(site, "first"), guestbook.starts(site)
+    in_valkey(site, "set('kept', 'from before')")
+    yield
+    assert guestbook.sign(site, "first") > guests
+    guestbook.change(GUESTBOOK, '"first"', '"second"')
+    print(freehold("deploy", f"--compose={GUESTBOOK}", "--yes", seconds=1200))
+    assert guestbook.sign(site, "second") > guests
+    assert guestbook.starts(site)[: len(starts)] == starts
+    assert in_valkey(site, "get('kept')") == "from before"
+
+
+@pytest.mark.usefixtures("project")
 def test_an_upgrade_loses_nothing_and_fails_no_request(site: Site) -> None:
     """Orders, sessions, users, webhooks, secrets and hosts are the same afterwards."""
     ledger.stock_up(site, SKUS)

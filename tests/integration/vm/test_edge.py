@@ -30,6 +30,8 @@ from tests import ROOT
 from tests.support import deploys
 from tests.support.ports import free
 
+pytestmark = pytest.mark.slow("nine minutes", "vm")
+
 LOGS = ROOT / "build" / "log"
 HOST = "edge1"
 KERNEL = ("initramfs-tools", "linux-image-cloud-amd64", "udev")

@@ -13,6 +13,8 @@ from tests.support import health, ledger
 from tests.support.orders import Load
 from tests.support.site import Site
 
+pytest.register_assert_rewrite("tests.system.chaos.power_cuts")
+
 REPORT = ROOT / "build" / "chaos.json"
 SKUS = ("CHAOS-1", "CHAOS-2", "CHAOS-3", "CHAOS-4", "CHAOS-5")
 

@@ -9,12 +9,11 @@ from pathlib import Path
 
 import pytest
 
-from freehold.locks import locked
 from tests.load import bench, customers, references, vegeta
 from tests.load.meter import Meter
 from tests.load.shop import Shop
 from tests.load.vegeta import Request, Server
-from tests.support import deadline, ports, watch
+from tests.support import ports, watch
 from tests.support.site import Site
 
 # docs/reference/measurements.md has today's number. The rest is room for noise.
@@ -58,9 +57,11 @@ def test_the_generator_begins_tls_with_x25519() -> None:
     assert bytes.fromhex("0033 0026 0024 001d 0020") in hello
 
 
-def check_cost(site: Site, rate: int, empty_ms: Callable[[int], float]) -> None:
-    ratios = []
-    with locked(deadline.LINTING), customers.signer(site) as signer:
+@pytest.mark.slow("two minutes", "overload")
+def test_a_request_costs_no_more_than_it_used_to(site: Site, empty_ms: Callable[[int], float]) -> None:
+    """The cost depends on the rate, so the rate is the same on every machine."""
+    rate, ratios = bench.LOW_RATE, []
+    with customers.signer(site) as signer:
         shop = Shop(site, [signer.token() for _ in range(CUSTOMERS)], SECONDS)
         for _ in range(TRIES):
             before, found, after = empty_ms(rate), shop.load(rate, SECONDS), empty_ms(rate)
@@ -72,17 +73,3 @@ def check_cost(site: Site, rate: int, empty_ms: Callable[[int], float]) -> None:
     raise AssertionError(
         f"a request may cost {MAX_EMPTY_HANDLERS} empty handlers; the tries had these costs or errors: {ratios}"
     )
-
-
-def test_a_request_costs_no_more_than_it_used_to(
-    site: Site, request: pytest.FixtureRequest, empty_ms: Callable[[int], float]
-) -> None:
-    """The cost depends on the rate, so the rate is the same on every machine."""
-    rate = bench.LOW_RATE
-    try:
-        check_cost(site, rate, empty_ms)
-    except AssertionError:
-        # This takes most of a minute, so it is only measured after a failure.
-        if (borne := request.getfixturevalue("calm_rate")) < rate:
-            pytest.skip(f"{deadline.TOO_BUSY}: it takes {borne:.0f} requests a second, and {rate} are needed")
-        raise

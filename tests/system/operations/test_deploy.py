@@ -74,7 +74,7 @@ def running(site: Site) -> dict[str, object]:
 @pytest.mark.parametrize(
     "goes_back",
     [
-        pytest.param(False, id="forward"),
+        pytest.param(False, id="forward", marks=pytest.mark.slow("eight minutes", "drills")),
         pytest.param(True, id="forward and back", marks=pytest.mark.slow("minutes", "services")),
     ],
 )
