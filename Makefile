@@ -1,5 +1,4 @@
-# An index of commands: `make` alone lists them. freehold/commands/ describes each one, its options and the variables
-# that set them: `make logs SERVICE=etcd SINCE=15m` is `freehold logs etcd --since 15m`.
+# The first steps, and the work of contributors. `make` alone lists the targets. Everything else is `freehold COMMAND`.
 .DEFAULT_GOAL := help
 .SILENT:
 export PYTHONUNBUFFERED := 1
@@ -7,32 +6,58 @@ export PYTHONUNBUFFERED := 1
 unexport PYTHONDONTWRITEBYTECODE
 
 PYTHON ?= $(shell command -v "python$$(cat .python-version)" || echo python3)
-FREEHOLD := FREEHOLD_MAKE=1 .venv/bin/python -m freehold
-COMMANDS := up prepare secrets validate preflight converge down clean \
-  status logs ssh shell run deploy rollback restart stop start scale deploy-key deploy-keys history \
-  autoscale orders token bucket psql import remove cost prices \
-  access invite waf bans purge update drain resume replace-ca upgrade-postgres backup backups restore \
-  test test-full bench drill docs dashboards
+FREEHOLD := .venv/bin/python -m freehold
 TIERS := test-lint test-app test-roles test-system
+# $(call option,--role,ROLE) and $(call flag,--quick,QUICK) give the option if the variable is set.
+option = $(if $($(2)),$(1) "$$$(2)")
+flag = $(if $(filter 1 true yes,$($(2))),$(1))
+inventory = $(call option,--inventory,INVENTORY)
 
-.PHONY: help venv requirements $(COMMANDS) $(TIERS)
+.PHONY: help venv up down clean test test-full bench drill docs dashboards requirements $(TIERS)
 
-help: ## List the commands.
-	awk -F ' *[|] *' '/^[|] `make / { gsub("`", ""); split($$2, words, " "); \
-	    printf "  make %-13s %s%s\n", words[2], $$3, words[3] ? " Example: " $$2 : "" }' docs/contributing/make.md
+help:
 	awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
-	echo "All take INVENTORY=NAME, a folder in inventories/ (default: lab)."
+	echo "One tier of the tests: make $(TIERS)"
+	echo "All other commands: .venv/bin/freehold --help"
 
-venv: ## Create the Python environment (.venv) if it is missing.
+.DEFAULT:
+	echo "make has no target $@. Run \`make\` for the targets, and \`.venv/bin/freehold --help\` for the commands." >&2
+	exit 2
+
+venv: ## Create .venv with the command `freehold`, if it is missing or outdated.
 	$(PYTHON) freehold/environment.py
 
 up: export FREEHOLD_STARTED := $(shell date +%s)
+up: venv ## Build a lab on this machine, and print how to use it. Takes LAYOUT=one or LAYOUT=nine.
+	$(FREEHOLD) up $(call option,--layout,LAYOUT) $(inventory)
 
-$(COMMANDS): venv
-	$(FREEHOLD) $@
+down: venv ## Remove the lab with its data.
+	$(FREEHOLD) down $(inventory)
+
+clean: venv ## Remove the lab and the caches, unless another lab uses them.
+	$(FREEHOLD) clean $(inventory)
+
+test: venv ## Run the tests for every change. Takes ROLE=etcd.
+	$(FREEHOLD) test $(call option,--role,ROLE)
 
 $(TIERS): venv
-	$(FREEHOLD) test $(@:test-%=%)
+	$(FREEHOLD) test $(@:test-%=%) $(call option,--role,ROLE)
+
+test-full: venv ## Run the longer tests, suite by suite. Takes PART=deploys,aws.
+	$(FREEHOLD) test-full $(call option,--part,PART)
+
+bench: venv ## Find the lab's highest rate with fast responses. Takes QUICK=1, RATE=500, RUNS=3, PUBLISH=1, DEPLOYS=1.
+	$(FREEHOLD) bench $(call flag,--quick,QUICK) $(call option,--rate,RATE) $(call option,--runs,RUNS) \
+	  $(call flag,--publish,PUBLISH) $(call flag,--deploys,DEPLOYS) $(inventory)
+
+drill: venv ## Do planned work on the lab under load, and fail if a request does. Needs NAME, such as NAME=update.
+	$(FREEHOLD) drill $(call option,,NAME) $(inventory)
+
+docs: venv ## Write the READMEs of the roles and the tables of the reference.
+	$(FREEHOLD) docs
+
+dashboards: venv ## Build the dashboards, and the rules and alerts of the service levels.
+	$(FREEHOLD) dashboards
 
 requirements: venv ## Update the pinned versions in requirements.txt.
 	for folder in . tests/load/peer tests/system/platform/notes; do (cd $$folder && CUSTOM_COMPILE_COMMAND="make requirements" \

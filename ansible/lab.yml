@@ -1,7 +1,7 @@
 ---
 # Creates the hosts of the lab, or removes them with `-e fleet_state=absent`. `--limit` selects hosts. Running hosts are
-# not touched; stopped ones are started again with their disks. `python -m freehold.lab destroy` removes the whole lab,
-# with its network and state.
+# not touched; stopped ones are started again with their disks. `freehold down` removes the whole lab, with its network
+# and state.
 - name: Create what all hosts of the lab share
   hosts: all
   gather_facts: false

@@ -1,6 +1,8 @@
 """The program `freehold`: it collects the commands, runs one, and reports its errors."""
 
 import os
+import shlex
+import shutil
 import signal
 import sys
 from pathlib import Path
@@ -27,7 +29,6 @@ from freehold.commands.command import OPERATE, Command, Commands
 from freehold.commands.lab import lab
 from freehold.commands.parameters import Argument, OneOf
 from freehold.errors import INTERRUPTED, MISUSED, UserError
-from freehold.terminal.hints import MAKE
 from freehold.terminal.progress import ENDED_STATUS, end_commands, notes
 
 SHELLS = ("bash", "fish", "zsh")
@@ -52,7 +53,6 @@ freehold.add_command(lab)
 @freehold.command(
     "completion",
     panel=OPERATE,
-    is_target=False,
     works_on="",
     params=[Argument(["shell"], type=OneOf("shell", lambda: SHELLS), example="bash", help="Your shell.")],
 )
@@ -83,12 +83,19 @@ def _describe(error: click.ClickException) -> str:
     return f"{text}\nAll commands: {context.command_path} --help"
 
 
-def run(command: click.Command, program: str | None = None) -> int:
-    """Run a command with the arguments of this process and return the exit status."""
+def _program() -> str:
+    """Return the word with which the user's shell starts this program. A clone's `.venv` need not be in PATH."""
+    own, found = Path(sys.executable).with_name("freehold"), shutil.which("freehold")
+    return "freehold" if not own.exists() or (found and own.samefile(found)) else shlex.quote(str(own))
+
+
+def main() -> int:
+    """Run `freehold` with the arguments of this process and return the exit status."""
     signal.signal(signal.SIGTERM, _end)
+    program = _program()
     os.environ["PATH"] = f"{Path(sys.executable).parent}:{os.environ.get('PATH', '')}:/usr/sbin:/sbin"
     try:
-        return command.main(prog_name=program, complete_var=COMPLETION, standalone_mode=False) or 0
+        return freehold.main(prog_name=program, complete_var=COMPLETION, standalone_mode=False) or 0
     except click.ClickException as error:
         notes.print(_describe(error))
         return MISUSED
@@ -98,11 +105,6 @@ def run(command: click.Command, program: str | None = None) -> int:
     except click.Abort:
         notes.print("Interrupted. Run the same command again to continue.")
         return INTERRUPTED
-
-
-def main() -> int:
-    """Run `freehold` and return the exit status."""
-    return run(freehold, MAKE if os.environ.pop("FREEHOLD_MAKE", "") else None)
 
 
 if __name__ == "__main__":

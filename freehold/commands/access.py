@@ -6,8 +6,8 @@ from freehold.commands.parameters import Argument
 lazy from freehold.operations.security import access
 
 COMMANDS = Panel(OPERATE)
-_ONLY = Argument(["name"], envvar="WHO", default="", example="orders-api", help="Only this service, person or thing.")
-_PERSON = Argument(["name"], envvar="WHO", example="ada", help="Name in topology_operators.")
+_ONLY = Argument(["name"], default="", example="orders-api", help="Only this service, person or thing.")
+_PERSON = Argument(["name"], example="ada", help="Name in topology_operators.")
 
 
 @COMMANDS.command("access", params=[_ONLY, JSON, INVENTORY])

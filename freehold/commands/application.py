@@ -21,7 +21,7 @@ class Service(Argument):
     """The name of a service. In the folder of an application, it can also be the name in the Compose file."""
 
     def __init__(self, **attributes: Any) -> None:  # noqa: ANN401
-        super().__init__(["service"], envvar="SERVICE", **attributes)
+        super().__init__(["service"], **attributes)
 
 
 class ServiceOption(Option):

@@ -151,7 +151,6 @@ def _restore_service(
 
 @COMMANDS.command(
     "recover",
-    is_target=False,
     params=[
         Argument(
             ["sheet"],

@@ -22,7 +22,6 @@ ACTIONS = {
     params=[
         Argument(
             ["action"],
-            envvar="ACTION",
             type=OneOf("action", lambda: ACTIONS),
             default="list",
             example="add",
@@ -30,7 +29,6 @@ ACTIONS = {
         ),
         Argument(
             ["service"],
-            envvar="SERVICE",
             default="",
             example="shop",
             help="Compose project, or services that share an image. For revoke, the name of the key.",
@@ -59,7 +57,6 @@ def _deploy_keys(inventory: str, action: str, service: str, name: str) -> None:
 
 @COMMANDS.command(
     "release",
-    is_target=False,
     works_on="",
     params=[
         Option(

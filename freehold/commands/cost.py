@@ -13,7 +13,6 @@ COMMANDS = Panel(OPERATE)
     params=[
         Option(
             ["--requests"],
-            envvar="RATE",
             type=Number(0, above=True),
             default=500,
             show_default=True,

@@ -11,7 +11,6 @@ COMMANDS = Panel(OPERATE)
 _ACTIONS = {"report": "Count the requests that the WAF blocked or would block, by service, field and rule."}
 _ACTION = Argument(
     ["action"],
-    envvar="ACTION",
     type=OneOf("action", lambda: _ACTIONS),
     default="report",
     example="report",
@@ -21,7 +20,6 @@ _ACTION = Argument(
 _LIFT = Option(["--lift"], example="192.0.2.7", help="Address whose ban ends.")
 _PATH = Option(
     ["--path"],
-    envvar="URL_PATH",
     type=Text("path", r"(/[A-Za-z0-9._~!$&()*+,;=:@%/-]*)?", "be the path of a URL, without a query"),
     example="/v1/products/*",
     help="Path of the responses, with any query. * is any text.",

@@ -13,7 +13,7 @@ COMMANDS = Panel(OPERATE)
 @COMMANDS.command(
     "ssh",
     params=[
-        Argument(["host"], envvar="HOST", example="node1", help="Host to log in to."),
+        Argument(["host"], example="node1", help="Host to log in to."),
         Argument(["words"], nargs=-1, metavar="[COMMAND]...", help="Command to run there instead of a shell."),
         INVENTORY,
     ],

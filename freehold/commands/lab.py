@@ -1,4 +1,4 @@
-"""Commands for the machines of the lab: `freehold lab COMMAND`, or `python -m freehold.lab COMMAND`.
+"""Commands for the machines of the lab: `freehold lab COMMAND`.
 
 They are not in the package `freehold.lab`, because `--help` and completion would then load all of it.
 """

@@ -44,7 +44,7 @@ def _update(
 
 @COMMANDS.command(
     "drain",
-    params=[Argument(["host"], envvar="HOST", example="node1", help="Host to stop."), DOWNTIME, INVENTORY],
+    params=[Argument(["host"], example="node1", help="Host to stop."), DOWNTIME, INVENTORY],
 )
 def _drain(inventory: str, host: str, downtime: bool) -> None:
     """Give a host's work to the others and stop its services, so that you can repair or replace it."""

@@ -5,7 +5,7 @@ import os
 import rich_click as click
 
 from freehold import paths
-from freehold.commands.parameters import Argument, CommandLine, OneOf, Option, Text
+from freehold.commands.parameters import Argument, OneOf, Option, Text
 
 
 def _inventories() -> list[str]:
@@ -31,16 +31,11 @@ INVENTORY = Option(
     example="production",
     help="Folder in inventories/ that describes the hosts.",
 )
-# For commands that need none: scripts may give one to every command.
-ANY_INVENTORY = Option(["--inventory"], type=INVENTORY.type, default=None, hidden=True, expose_value=False)
 JSON = Option(["--json", "as_json"], is_flag=True, help="Print JSON, for programs.")
 HOST_NAME = Text("name", r"[A-Za-z0-9.-]*", "contain only letters, digits, dots and hyphens")
 _ADDRESS = r"([A-Za-z0-9.-]+|([0-9A-Fa-f]*:){2,7}[0-9A-Fa-f]*)"
 ADDRESSES = Text("addresses", rf"{_ADDRESS}([\s,]+{_ADDRESS})*", "be addresses with commas between them")
-# Every shell has a variable USER.
-USER = Option(
-    ["--user"], envvar=None, default="root", show_default=True, example="admin", help="SSH user on these servers."
-)
+USER = Option(["--user"], default="root", show_default=True, example="admin", help="SSH user on these servers.")
 SINCE = Option(
     ["--since"],
     type=Text("age", r"[0-9]+[smhd]", "be a number with s, m, h or d, such as 15m"),
@@ -60,13 +55,4 @@ MAX_LOG_LINES = 20000
 
 def command_words(example: str, text: str, *, is_usual: bool = True) -> Argument:
     """Return the last argument of a command that runs another one in a container. `text` is its help."""
-    return Argument(
-        ["words"],
-        envvar="RUN",
-        type=CommandLine(),
-        nargs=-1,
-        metavar="[COMMAND]...",
-        example=example,
-        is_usual=is_usual,
-        help=text,
-    )
+    return Argument(["words"], nargs=-1, metavar="[COMMAND]...", example=example, is_usual=is_usual, help=text)

@@ -1,7 +1,4 @@
-"""Options and arguments of commands. Each has a type, an example, and mostly a variable of make that sets it.
-
-Errors, examples and hints show a parameter as the user writes it: `--since 15m`, or `SINCE=15m` with make.
-"""
+"""Options and arguments of commands. Each has a type, and an example for help and errors."""
 
 import math
 import re
@@ -14,55 +11,30 @@ from click.shell_completion import CompletionItem
 from rich_click.rich_parameter import RichArgument, RichOption, RichParameter
 
 from freehold.errors import UserError
-from freehold.terminal.hints import MAKE
-
-
-def is_make(context: click.Context | None) -> bool:
-    """Return whether the user called make. Only then do variables of the environment set parameters."""
-    return context is not None and context.find_root().info_name == MAKE
 
 
 class Described(RichParameter):
-    """A parameter with an example. `envvar` is its variable of make. The example of a command has the usual ones."""
+    """A parameter with an example. The example of a command has the usual ones."""
 
     def __init__(self, *names: Any, example: str = "", is_usual: bool = True, **attributes: Any) -> None:  # noqa: ANN401
         super().__init__(*names, **attributes)
         self.example, self.is_usual = example, is_usual
 
-    def resolve_envvar_value(self, ctx: click.Context) -> str | None:
-        """Return the value of make's variable."""
-        return super().resolve_envvar_value(ctx) if is_make(ctx) else None
-
     def get_error_hint(self, ctx: click.Context | None) -> str:
-        """Return the name that the user typed."""
-        return self.typed_name(make=is_make(ctx))
-
-    def typed_name(self, *, make: bool) -> str:
-        """Return the variable of make, the option, or the name of the argument."""
-        if make and self.envvar:
-            return str(self.envvar)
+        """Return the option, or the name of the argument."""
         return self.opts[0] if isinstance(self, click.Option) else self.human_readable_name
 
-    def typed(self, value: str, *, make: bool) -> str:
-        """Return the parameter with a value as users type it; nothing if make has no variable for it.
-
-        The value of a flag is "1".
-        """
-        if make:
-            return f"{self.envvar}={shlex.quote(value)}" if self.envvar else ""
+    def typed(self) -> str:
+        """Return the parameter with its example, as users type it."""
         if not isinstance(self, click.Option):
-            return value
-        return self.opts[0] if self.is_flag else f"{self.opts[0]} {shlex.quote(value)}"
+            return self.example
+        return self.opts[0] if self.is_flag else f"{self.opts[0]} {shlex.quote(self.example)}"
 
 
 class Option(Described, RichOption):
-    """A parameter with a name, such as `--since 15m`. By default, its variable of make has the same name: SINCE.
-
-    A text that the user leaves out is empty, unless `default` is None.
-    """
+    """A parameter with a name, such as `--since 15m`. A text that is left out is empty, unless `default` is None."""
 
     def __init__(self, names: list[str], **attributes: Any) -> None:  # noqa: ANN401
-        attributes.setdefault("envvar", names[0].removeprefix("--").replace("-", "_").upper())
         if not attributes.get("is_flag") and isinstance(attributes.get("type"), Text | OneOf | None):
             attributes.setdefault("default", "")
         super().__init__(names, **attributes)
@@ -106,16 +78,6 @@ class Text(click.ParamType[str]):
         if value and not re.fullmatch(self.pattern, value):
             self.fail(f"must {self.wanted} (it is {value})", param, ctx)
         return value
-
-
-class CommandLine(click.ParamType[str]):
-    """Words of a command. A variable of make has all of them in one text."""
-
-    name = "command"
-
-    def split_envvar_value(self, rv: str) -> list[str]:
-        """Return the text as one value: it can contain quotes."""
-        return [rv]
 
 
 class OneOf(click.ParamType[str]):

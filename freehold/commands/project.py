@@ -19,7 +19,6 @@ COMMANDS = Panel(START)
 
 @COMMANDS.command(
     "init",
-    is_target=False,
     works_on="",
     params=[
         Argument(["name"], type=click.Path(path_type=Path), required=False, example="shop", help="Folder to create."),

@@ -28,7 +28,6 @@ ACTIONS = {
     params=[
         Argument(
             ["action"],
-            envvar="ACTION",
             type=OneOf("action", lambda: ACTIONS),
             default="",
             example="rotate",
@@ -41,9 +40,7 @@ ACTIONS = {
             is_usual=False,
             help="Service that has the secret.",
         ),
-        Argument(
-            ["name"], envvar="SECRET", default="", example="STRIPE_KEY", is_usual=False, help="Name of the secret."
-        ),
+        Argument(["name"], default="", example="STRIPE_KEY", is_usual=False, help="Name of the secret."),
         Option(
             ["--from-version", "version"],
             type=Number(1, whole=True),

@@ -72,12 +72,9 @@ def _run(inventory: str, service: str, schedule: str, words: tuple[str, ...]) ->
 @COMMANDS.command(
     "deploy",
     params=[
-        Argument(
-            ["service"], envvar="SERVICE", default="", example="hello", help="Service, or several that share the image."
-        ),
+        Argument(["service"], default="", example="hello", help="Service, or several that share the image."),
         Argument(
             ["image"],
-            envvar="IMAGE",
             type=IMAGE,
             default="",
             example="hello",
@@ -175,7 +172,7 @@ def _start(inventory: str, service: str) -> None:
     "scale",
     params=[
         application.Service(example="orders-api", help="Service that has a scaling policy."),
-        Argument(["replicas"], envvar="REPLICAS", type=click.IntRange(0), example="4", help="On all hosts together."),
+        Argument(["replicas"], type=click.IntRange(0), example="4", help="On all hosts together."),
         INVENTORY,
     ],
 )
@@ -187,10 +184,9 @@ def _scale(inventory: str, service: str, replicas: int) -> None:
 @COMMANDS.command(
     "deploy-key",
     params=[
-        Argument(["service"], envvar="SERVICE", example="hello", help="Service, or several that share the image."),
+        Argument(["service"], example="hello", help="Service, or several that share the image."),
         Argument(
             ["key"],
-            envvar="KEY",
             type=click.Path(resolve_path=True, path_type=Path),
             example="ci.pub",
             help="Public SSH key of the CI job.",
@@ -234,7 +230,6 @@ def _psql(inventory: str, service: str) -> int:
         _DATABASE_USER,
         Argument(
             ["file"],
-            envvar="FILE",
             type=click.Path(resolve_path=True, readable=False),
             example="dump.sql",
             help="SQL or pg_dump's custom format, also with gzip.",
@@ -252,7 +247,6 @@ def _import(inventory: str, service: str, file: str) -> None:
     params=[
         Argument(
             ["service"],
-            envvar="SERVICE",
             type=Text("service", NAME_PATTERN, "be the name of a service, such as shop"),
             example="shop",
             help="Service that you have removed from the inventory, or a Compose project.",
@@ -276,14 +270,14 @@ def _remove(inventory: str, service: str, project: bool, delete_data: bool, conf
 @COMMANDS.command(
     "bucket",
     params=[
-        Argument(["name"], envvar="BUCKET", example="pictures", help="Name of the bucket."),
+        Argument(["name"], example="pictures", help="Name of the bucket."),
         Option(
             ["--undelete"],
             example="2027-01-05 14:30",
             is_usual=False,
             help="Instead, bring back the objects that were deleted since this time. By default in your zone.",
         ),
-        Option(["--prefix"], envvar="KEY_PREFIX", example="chairs/", is_usual=False, help="Only keys that start so."),
+        Option(["--prefix"], example="chairs/", is_usual=False, help="Only keys that start so."),
         INVENTORY,
     ],
 )

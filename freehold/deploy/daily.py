@@ -39,7 +39,7 @@ def rollback(inventory: str, given: str) -> None:
 def _release_again(inventory: str, given: str, **wish: bool) -> str:
     """Release the images that these services have, without migrations and jobs. Return the names of the services."""
     if not (services := [one for one in _named(inventory, given) if not one.is_job]):
-        raise UserError(f"{given} is a job, which has no replicas. Use `{hint('run', service=given)}`.")
+        raise UserError(f"{given} is a job, which has no replicas. Use `{hint('run', given)}`.")
     stages = [{one.name: "" for one in services}]
     releases.release(inventory, {"stages": stages, "prepared": True, **wish}, address=_address(services))
     return ", ".join(one.name for one in services)
@@ -53,7 +53,7 @@ def restart(inventory: str, given: str) -> None:
 def stop(inventory: str, given: str) -> None:
     """Stop the replicas and schedules of these services, until `start` or their next deploy."""
     names = _release_again(inventory, given, stops=True)
-    print(f"Stopped {names}. The data stays. Next: {hint('start', service=given, inventory=inventory)}")
+    print(f"Stopped {names}. The data stays. Next: {hint('start', given, inventory=inventory)}")
 
 
 def start(inventory: str, given: str) -> None:

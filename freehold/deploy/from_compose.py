@@ -107,7 +107,7 @@ def _show(inventory: str, plan: Plan, *, is_validated: bool) -> None:
 def _ask(questions: Sequence[str]) -> None:
     for question in questions:
         if not sys.stdin.isatty():
-            raise click.UsageError(f"{question} To agree, give --yes, or YES=1 with make.")
+            raise click.UsageError(f"{question} To agree, give --yes.")
         if not click.confirm(question, err=True):
             raise UserError("Nothing is changed. See docs/how-to/compose.md for your choices.")
 

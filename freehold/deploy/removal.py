@@ -57,7 +57,7 @@ def remove(inventory: str, project: str, *, delete_data: bool, confirm: str) -> 
         print(f"Deleted {_listed(unused)}.")
     elif unused:
         print("Its data stays, and its next deploy gets it back. To delete it:")
-        print(f"    {hint('remove', service=project, project=True, delete_data=True, inventory=inventory)}")
+        print(f"    {hint('remove', project, project=True, delete_data=True, inventory=inventory)}")
     broken.report()
 
 

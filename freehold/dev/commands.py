@@ -8,7 +8,7 @@ import rich_click as click
 
 from freehold import paths
 from freehold.commands.command import DEVELOP, Panel
-from freehold.commands.options import ANY_INVENTORY, INVENTORY
+from freehold.commands.options import INVENTORY
 from freehold.commands.parameters import Argument, Number, OneOf, Option, SomeOf
 from freehold.dev import drills, suites
 lazy from dashboards import making
@@ -42,10 +42,7 @@ def _suites() -> dict[str, str]:
             example="roles",
             help="Tiers to run. The default is all.",
         ),
-        Option(
-            ["--role"], envvar="ROLE", type=OneOf("name", _roles), default="", example="etcd", help="Only this role."
-        ),
-        ANY_INVENTORY,
+        Option(["--role"], type=OneOf("name", _roles), default="", example="etcd", help="Only this role."),
     ],
 )
 def _test(tiers: tuple[str, ...], role: str) -> int:
@@ -57,22 +54,20 @@ def _test(tiers: tuple[str, ...], role: str) -> int:
     "bench",
     works_on="clone",
     params=[
-        Option(["--quick"], envvar="QUICK", is_flag=True, help="Measure one rate, with one reference."),
+        Option(["--quick"], is_flag=True, help="Measure one rate, with one reference."),
         Option(
             ["--rate"],
-            envvar="RATE",
             type=Number(1, 2000, whole=True),
             help="Measure only this rate, in requests a second. Default: search the highest, or 50 in a quick run.",
         ),
         Option(
             ["--runs"],
-            envvar="RUNS",
             type=Number(1, 20, whole=True),
             default=1,
             help="Repeat the load at the goal's rate, or at the given one, and count the runs that pass.",
         ),
-        Option(["--publish"], envvar="PUBLISH", is_flag=True, help="Write the result and its chart into the README."),
-        Option(["--deploys"], envvar="DEPLOYS", is_flag=True, help="Measure deploys and daily commands instead."),
+        Option(["--publish"], is_flag=True, help="Write the result and its chart into the README."),
+        Option(["--deploys"], is_flag=True, help="Measure deploys and daily commands instead."),
         INVENTORY,
     ],
 )
@@ -91,9 +86,7 @@ def _bench(*, inventory: str, quick: bool, rate: int | None, runs: int, publish:
     "drill",
     works_on="clone",
     params=[
-        Argument(
-            ["name"], envvar="NAME", type=OneOf("drill", drills.described), example="update", help="Drill to run."
-        ),
+        Argument(["name"], type=OneOf("drill", drills.described), example="update", help="Drill to run."),
         INVENTORY,
     ],
 )
@@ -112,13 +105,11 @@ def _drill(inventory: str, name: str) -> int:
     params=[
         Option(
             ["--part", "names"],
-            envvar="PART",
             type=SomeOf("suites", _suites),
             default="",
             example="deploys,aws",
             help="Suites or topics. The default is all suites that need no special machines.",
         ),
-        ANY_INVENTORY,
     ],
 )
 def _test_full(names: list[str]) -> int:
@@ -126,7 +117,7 @@ def _test_full(names: list[str]) -> int:
     return 0 if full.run(names or suites.FULL) else 1
 
 
-@COMMANDS.command("docs", works_on="clone", params=[ANY_INVENTORY])
+@COMMANDS.command("docs", works_on="clone")
 def _docs() -> None:
     """Write the READMEs of the roles from their argument specs, and the reference of commands."""
     context = click.get_current_context()
@@ -136,7 +127,7 @@ def _docs() -> None:
         print(paths.short(path))
 
 
-@COMMANDS.command("dashboards", works_on="clone", params=[ANY_INVENTORY])
+@COMMANDS.command("dashboards", works_on="clone")
 def _dashboards() -> None:
     """Build the dashboards, and the rules, alerts and table of the service levels."""
     for path in making.write():

@@ -7,7 +7,7 @@ from typing import Any
 
 # A generated table stands between two comments, of which the first says what it has.
 PLACE = re.compile(r"(<!-- table: ([\w\s]+?) -->\n).*?(?=<!-- end -->)", re.DOTALL)
-# Ansible's markup for code, such as C(make status). The code can contain pairs of parentheses.
+# Ansible's markup for code, such as C(freehold status). The code can contain pairs of parentheses.
 CODE = re.compile(r"\bC\(((?:[^()]|\([^()]*\))*)\)")
 
 

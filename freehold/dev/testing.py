@@ -109,7 +109,7 @@ def roles(current: Phase, only: str = "", *, everything: bool = False) -> Result
         playbooks.run("image", LAB_INVENTORY, current, LOGS / "roles-image.log", env=env)
         playbooks.run("lab", LAB_INVENTORY, current, LOGS / "roles-lab.log", env=env)
         secrets.generate(_lab(env).state / "secrets.yml")
-        image = [sys.executable, "-m", "freehold.app_image", "build"]
+        image = [sys.executable, "-m", "freehold.sample.app_image", "build"]
         current.run(image, LOGS / "roles-service-image.log", env=env, cwd=ROOT)
         groups = _groups(env)
         current.done, current.total = 0, len(names)

@@ -1,7 +1,7 @@
 """The lab provider: hosts as system containers (Debian 13, systemd as PID 1, reached over SSH) on this machine.
 
 Like a cloud, it provides a network, hosts from an image, volumes that outlive a host, and an SSH key for the first
-login. The role `fleet` uses it through Ansible. `python -m freehold.lab --help` lists the commands for people.
+login. The role `fleet` uses it through Ansible. `freehold lab --help` lists the commands for people.
 
 Other code uses the class `Lab`. Each part of a lab has a module: state folder, network, images, hosts, volumes and SSH.
 """

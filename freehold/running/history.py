@@ -108,6 +108,6 @@ def _print(inventory: str, histories: dict[str, History]) -> None:
     for name, history in histories.items():
         lines.append(f"{name} runs {history.image or 'nothing yet'}")
         if history.previous:
-            deploy = hint("deploy", service=name, image=history.previous, inventory=inventory)
+            deploy = hint("deploy", name, history.previous, inventory=inventory)
             lines.append(f"  to restore the previous image: {deploy}")
     console.print("\n".join(lines))

@@ -1,6 +1,6 @@
 """Build the order service's container image on the controller, from a base with Python, wheels and our code.
 
-`python -m freehold.app_image build` prints the image's digest. A registry shows the same digest after
+`python -m freehold.sample.app_image build` prints the image's digest. A registry shows the same digest after
 `skopeo copy --preserve-digests oci-archive:FILE docker://...`. The command also writes what `freehold up` reads into
 the lab's state folder: `images.json`, and `artifacts/orders.tar`, a link to the archive in the cache.
 
@@ -203,7 +203,7 @@ def publish(archive: Path, state: Path) -> None:
 
 def main() -> int:
     """Run the command and return the process's exit status."""
-    parser = argparse.ArgumentParser(prog="python -m freehold.app_image", description=__doc__)
+    parser = argparse.ArgumentParser(prog="python -m freehold.sample.app_image", description=__doc__)
     parser.add_argument("command", choices=["build"])
     parser.add_argument(
         "state",
@@ -223,3 +223,7 @@ def main() -> int:
     publish(archive, arguments.state)
     print(_reference(archive))
     return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -80,4 +80,4 @@ def request(issuer: str, authority: Path, client: str, secret: str, proxy: str =
         with error:
             raise TokenError(f"{address}: {error.code} {error.read().decode(errors='replace')[:200]}") from error
     except OSError as error:
-        raise TokenError(f"{address}: {error}. `{hint('logs', service='keycloak')}` may show why.") from error
+        raise TokenError(f"{address}: {error}. `{hint('logs', 'keycloak')}` may show why.") from error

@@ -260,7 +260,7 @@ def test_a_published_module_is_built_and_its_sum_counts(tmp_path: Path, monkeypa
 def test_what_is_optional_and_not_to_be_had_is_left_out(
     cache: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """With a reason for `make status`; what is not optional stops everything."""
+    """With a reason for `freehold status`; what is not optional stops everything."""
     assert not cache.exists()
     wanted = artifact("file:///nowhere")
     monkeypatch.setattr(artifacts, "described", lambda: {"thing": wanted._replace(optional=True)})

@@ -65,9 +65,7 @@ def copy(inventory: str, to: float, place: str, host: str) -> None:
         if errors:
             raise UserError("\n".join(errors))
     print(f"{host} has a read-only copy of the databases as they were at {local(to)}. To query it:\n")
-    print(
-        f"    {hint('ssh', host=host, inventory=inventory)}\n    sudo -u postgres psql --port {answers[host]} --list\n"
-    )
+    print(f"    {hint('ssh', host, inventory=inventory)}\n    sudo -u postgres psql --port {answers[host]} --list\n")
     print(f"To remove it: {hint('restore', remove='copy', inventory=inventory)}")
 
 

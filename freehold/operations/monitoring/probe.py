@@ -1,6 +1,6 @@
 """Runs on a host, as root: asks the parts that run there and prints their answers as JSON.
 
-Sent there by `make status` and by the tests of the whole system; needs nothing but Python and what the roles installed.
+`freehold status` and the system tests send it there. It needs only Python and what the roles installed.
 """
 
 from __future__ import annotations

@@ -47,9 +47,7 @@ def due(inventory: str) -> list[Deploy]:
     for one in following:
         if one["name"] not in record["declared"]:
             if running := record["images"].get(one["name"]):
-                deploy = hint(
-                    "deploy", service=one["name"], image=one["image"], archive=one["archive"], inventory=inventory
-                )
+                deploy = hint("deploy", one["name"], one["image"], archive=one["archive"], inventory=inventory)
                 notes.print(f"{one['name']} keeps {running}. If its `image` has changed, run once: {deploy}")
         elif record["declared"][one["name"]] != one["image"]:
             changed.add(one["name"])

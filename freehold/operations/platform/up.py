@@ -135,7 +135,7 @@ def _service_image(run: Run, current: Phase) -> None:
     if not run.has_local_secrets and not run.has_shop:
         current.text = "not needed: the inventory has no order service"
         return
-    command = [sys.executable, "-m", "freehold.app_image", "build", str(run.state)]
+    command = [sys.executable, "-m", "freehold.sample.app_image", "build", str(run.state)]
     machine = "" if run.is_lab else playbooks.first(run.inventory, "app", ARCHITECTURE)[ARCHITECTURE]
     # The inventory is validated later, with a message about any other CPU.
     if machine in ARCHITECTURES and (base := image_bases.published_for(machine)):
@@ -316,8 +316,7 @@ def order_command(inventory: str, authority: Path) -> str:
     if _is_hidden(inventory):
         host = f"[{found['ansible_host']}]" if ":" in found["ansible_host"] else found["ansible_host"]
         direct += f"--connect-to {shlex.quote(f'::{host}:')} "
-    # Started by another make, make would print its folder, too.
-    token = hint("token", inventory=inventory).replace("make ", "make -s ")
+    token = hint("token", inventory=inventory)
     return (
         f"curl {direct}{trusted}{found['topology_url']}{shop.ORDER_PATH}"
         ' -H "Idempotency-Key: $(date +%s)-$RANDOM" -H "Authorization: Bearer '
@@ -331,7 +330,7 @@ def _print_summary(run: Run, seconds: float) -> None:
     next_ones = [
         hint("status", inventory=run.inventory),
         *([hint("test")] if paths.project() == paths.HOME else []),
-        hint("ssh", host=run.hosts[0], inventory=run.inventory),
+        hint("ssh", run.hosts[0], inventory=run.inventory),
         hint("down" if run.is_lab else "converge", inventory=run.inventory),
     ]
     lines = [

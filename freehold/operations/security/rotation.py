@@ -167,7 +167,7 @@ def _next_sheet(inventory: str, folder: Path, passphrase: str, code: str) -> She
         raise UserError(
             f"No secret is replaced yet, because the backups will need a new recovery sheet. Copy {paths.short(file)} "
             "to a safe place, next to the previous sheet. Then run, with the code in its last line: "
-            f"{hint('secrets', action='rotate', confirm='CODE', inventory=inventory)}"
+            f"{hint('secrets', 'rotate', confirm='CODE', inventory=inventory)}"
         )
     sheet.check(code)
     return sheet

@@ -17,7 +17,7 @@ def remove(inventory: str, service: str, *, delete_data: bool, confirm: str) -> 
     found = playbooks.first(inventory, "app[0]", "topology_services", "topology_needs", "topology_compose_projects")
     projects = found["topology_compose_projects"] or {}
     if service in projects:
-        whole = hint("remove", service=service, project=True, inventory=inventory)
+        whole = hint("remove", service, project=True, inventory=inventory)
         notes.print(f"The Compose project {service} keeps running. To remove it instead: {whole}")
     is_listed = service in (one["name"] for one in found["topology_services"])
     if not delete_data:
@@ -29,7 +29,7 @@ def remove(inventory: str, service: str, *, delete_data: bool, confirm: str) -> 
             raise UserError("Nothing is changed.")
         broken = converge.apply(inventory)
         print(f"{service} does not run. Its data stays. To delete it:")
-        print(f"    {hint('remove', service=service, delete_data=True, inventory=inventory)}")
+        print(f"    {hint('remove', service, delete_data=True, inventory=inventory)}")
         broken.report()
         return
     users = {kind: names[service] for kind, names in found["topology_needs"]["used_by"].items() if service in names}

@@ -125,7 +125,7 @@ class Named:
         """Give it a random value."""
         self._check_place()
         if (known := current(_stored(self.inventory), self.service).get(self.name)) and known.state == GIVEN:
-            again = hint("secrets", action="set", service=self.service, secret=self.name, inventory=self.inventory)
+            again = hint("secrets", "set", self.service, self.name, inventory=self.inventory)
             raise UserError(f"{self.name} was set by hand, so a random value may not work. Set the next one: {again}")
         self._apply(secrets.random_text(), GENERATED)
 

@@ -317,7 +317,7 @@ def test_hosts_are_added_by_number_and_what_amazon_replaces_is_noticed(
     assert len(again["app"]) == 3
     assert lost not in again["app"]
     (new,) = again["fleet_arriving"]
-    # So does `make autoscale`, which has it made ready by the number that there is.
+    # So does `freehold autoscale`, which has it made ready by the number that there is.
     for name, value in account.amazon.environment.items():
         monkeypatch.setenv(name, value)
     there = Group("aws", account.folder).hosts()["app"]

@@ -1,4 +1,4 @@
-"""`make autoscale` replaces an app host whose programs hang. AWS itself notices only a dead machine."""
+"""`freehold autoscale` replaces an app host whose programs hang. AWS itself notices only a dead machine."""
 
 import json
 from pathlib import Path

@@ -32,5 +32,5 @@ def change(inventory: Path, addresses: list[str]) -> None:
     hosts.write_text(text)
     chosen = {name: (CHARACTERS + value)[:MAX_LENGTH] for name, value in secrets.random_values().items()}
     for name in ("patroni_replication_password", "patroni_rewind_password"):
-        chosen[name] = chosen[name].replace("$$", "$")  # `make validate` refuses it
+        chosen[name] = chosen[name].replace("$$", "$")  # `freehold validate` refuses it
     (inventory / "group_vars/all/vault.yml").write_text(secrets.as_yaml(chosen))

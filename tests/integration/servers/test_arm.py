@@ -59,7 +59,7 @@ def test_a_download_runs(name: str, tmp_path: Path) -> None:
 def test_the_shop_is_built_for_arm_and_loads_there(tmp_path: Path) -> None:
     bootstrap(str(tmp_path / "layer.tar"), [*image_bases.PACKAGES, "base-files"])
     base = archives.write(tmp_path / "base.tar", "amd64", "arm64", layer=(tmp_path / "layer.tar").read_bytes())
-    build = ["freehold.app_image", "build", str(tmp_path), f"--base={base}", "--machine=aarch64"]
+    build = ["freehold.sample.app_image", "build", str(tmp_path), f"--base={base}", "--machine=aarch64"]
     subprocess.run([sys.executable, "-m", *build], check=True)
 
     file, root = tmp_path / "artifacts/orders.tar", tmp_path / "root"

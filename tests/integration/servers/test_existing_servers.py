@@ -39,7 +39,7 @@ def check_refusals(provider: Provider, run: Callable[[str], str]) -> None:
 
 def failed_checks(run: Callable[[str], str]) -> set[str]:
     """Return what `status --go-live` finds wrong. It must do each check that the checklist names."""
-    checks = json.loads(run("make -s status GO_LIVE=1 JSON=1 || true"))["checks"]
+    checks = json.loads(run("freehold status --go-live --json || true"))["checks"]
     listed = re.findall(r"^\| (.+?) \|", (ROOT / "docs/how-to/go-live.md").read_text(encoding="utf-8"), re.MULTILINE)
     assert [check["name"] for check in checks] == listed[1:]
     return {check["name"] for check in checks if check["problem"]}
@@ -86,15 +86,15 @@ def test_the_page_leads_to_a_system_that_takes_orders(
     if goes_on:
         again = run("LC_ALL=C.UTF-8 .venv/bin/ansible-playbook ansible/site.yml")
         assert len(SETTLED.findall(again)) == len(addresses), again[-3000:]
-        assert "platform (buckets) is done" in run("make backup")
+        assert "platform (buckets) is done" in run("freehold backup")
         watch.wait_for(controller.problems)
         assert "reboot" in failed_checks(run)
         provider.reboot(servers)
         order = order_command(printed)
         watch.wait_for(lambda: [] if (status := run(f"({order}) 2>&1 || true")) == "202" else [status])
         watch.wait_for(controller.problems)
-        assert "202" in run(order_command(run("make up")))
+        assert "202" in run(order_command(run("freehold up")))
         assert len(SETTLED.findall((controller.clone / ".state/production/log/site.log").read_text())) == len(servers)
-        assert "test (buckets) is done" in run("make backup TEST=1")
+        assert "test (buckets) is done" in run("freehold backup --test")
         # Alerts about the reboot may still fire.
         assert failed_checks(run) - {"health"} == LEFT_TO_DO | ({"zones"} if len(servers) == 1 else set())

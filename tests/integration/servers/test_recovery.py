@@ -95,20 +95,20 @@ def test_the_sheet_and_the_second_place_are_enough(provider: Provider, tmp_path:
         "openbao_program": openbao.program(),
     }
     (inventory / "group_vars/all/more.yml").write_text(yaml.safe_dump({**more, **own}))
-    order = next(line for line in old.run("make up").splitlines() if line.strip().startswith("curl "))
+    order = next(line for line in old.run("freehold up").splitlines() if line.strip().startswith("curl "))
 
     # No inventory describes these: objects, a policy, and an image that only one registry has.
-    with closing(buckets.client(buckets.exported(old.run("make -s bucket BUCKET=pictures")))) as s3:
+    with closing(buckets.client(buckets.exported(old.run("freehold bucket pictures")))) as s3:
         for key, content in OBJECTS.items():
             s3.upload_fileobj(io.BytesIO(content), buckets.PUBLIC, f"kept/{key}")
     lab.ssh(servers[0].address, """sudo rabbitmqctl set_policy --vhost orders by-hand ^none '{"max-length": 1}'""")
     lab.ssh(servers[0].address, "sudo cp -a /var/lib/docker-registry/docker/registry/v2/repositories/{orders,own}")
     in_service(lab, servers[0], KEEP)
-    assert "the recovery sheet is not confirmed" in old.run("make backup TEST=1")
+    assert "the recovery sheet is not confirmed" in old.run("freehold backup --test")
     sheet = Path(shutil.copy(old.clone / ".state/production/recovery-sheet.yml", tmp_path))
-    old.run(f"make backup CONFIRM={sheet.read_text().split()[-1]}")
-    assert json.loads(old.run("make -s backups JSON=1"))["complete"]
-    history = json.loads(old.run("make -s history JSON=1"))
+    old.run(f"freehold backup --confirm {sheet.read_text().split()[-1]}")
+    assert json.loads(old.run("freehold backups --json"))["complete"]
+    history = json.loads(old.run("freehold history --json"))
     authority = (old.clone / ".state/production/pki/ca.crt").read_text()
 
     # Only the WAL has this order.
@@ -133,8 +133,8 @@ def test_the_sheet_and_the_second_place_are_enough(provider: Provider, tmp_path:
     in_service(lab, servers[1], "store.set('later', 1)")
     lab.ssh(servers[0].address, "sudo freehold-backup recover-valkey")
     assert in_service(lab, servers[1], "print(store.get('later'))") == "1", "a second attempt must keep new keys"
-    assert json.loads(new.run("make -s history JSON=1")) == history
+    assert json.loads(new.run("freehold history --json")) == history
     assert (new.clone / ".state/production/pki/ca.crt").read_text() == authority
-    with closing(buckets.client(buckets.exported(new.run("make -s bucket BUCKET=pictures")))) as s3:
+    with closing(buckets.client(buckets.exported(new.run("freehold bucket pictures")))) as s3:
         assert buckets.contents(s3, "kept/") == OBJECTS
-    new.run("make orders && make backup TEST=1")
+    new.run("freehold orders && freehold backup --test")

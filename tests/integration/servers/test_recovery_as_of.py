@@ -37,20 +37,20 @@ def test_a_platform_comes_back_as_it_was_before_its_backups_were_ruined(provider
             "openbao_program": openbao.program(),
         }
         (old.inventory / "group_vars/all/more.yml").write_text(yaml.safe_dump(more))
-        old.run("make up")
-        with closing(buckets.client(buckets.exported(old.run("make -s bucket BUCKET=pictures")))) as s3:
+        old.run("freehold up")
+        with closing(buckets.client(buckets.exported(old.run("freehold bucket pictures")))) as s3:
             s3.put_object(Bucket=buckets.PUBLIC, Key="kept/object", Body=b"early")
             in_service(lab, servers[0], KEEP)
             before = stored(lab, servers[0])
-            assert "The off-site storage keeps what a host deletes" in old.run("make backup")
-            assert json.loads(old.run("make -s backups JSON=1"))["protection"]["state"] == "protected"
+            assert "The off-site storage keeps what a host deletes" in old.run("freehold backup")
+            assert json.loads(old.run("freehold backups --json"))["protection"]["state"] == "protected"
             moment = datetime.now(UTC).isoformat(" ")
             time.sleep(2)
 
             # The backups also get this damage.
             s3.put_object(Bucket=buckets.PUBLIC, Key="kept/object", Body=b"late")
         in_service(lab, servers[0], "store.set('key', 'late')")
-        old.run("make backup")
+        old.run("freehold backup")
         sheet = Path(shutil.copy(old.clone / ".state/production/recovery-sheet.yml", tmp_path))
         with ThreadPoolExecutor(len(servers)) as pool:
             list(pool.map(lab.power_cut, [server.name for server in servers]))
@@ -70,7 +70,7 @@ def test_a_platform_comes_back_as_it_was_before_its_backups_were_ruined(provider
 
         assert before - stored(lab, servers[1]) == set()
         assert in_service(lab, servers[1], READ) == "kept"
-        with closing(buckets.client(buckets.exported(new.run("make -s bucket BUCKET=pictures")))) as s3:
+        with closing(buckets.client(buckets.exported(new.run("freehold bucket pictures")))) as s3:
             assert buckets.contents(s3, "kept/") == {"object": b"early"}
-        new.run("make orders && make backup TEST=1")
+        new.run("freehold orders && freehold backup --test")
         assert storage.versions() > versions

@@ -208,7 +208,7 @@ def freehold(
 
     def run(*words: str, confirm: str = "lab") -> tuple[int, str]:
         monkeypatch.setattr(sys, "argv", ["freehold", "restore", *words, "--inventory=lab", f"--confirm={confirm}"])
-        status = cli.run(cli.freehold, "freehold")
+        status = cli.main()
         printed = capsys.readouterr()
         return status, printed.err + printed.out
 

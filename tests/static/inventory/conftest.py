@@ -79,7 +79,7 @@ class Inventory:
         return file
 
     def judge(self, *arguments: str) -> tuple[int, str]:
-        """Return what `make validate` says: its status and the failures of all hosts."""
+        """Return what `freehold validate` says: its status and the failures of all hosts."""
         status, failures = run_playbook("ansible/validate.yml", self.write(), *arguments)
         return status, "\n".join(f"{host}: {text}" for host, texts in failures.items() for text in texts)
 

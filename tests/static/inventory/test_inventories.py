@@ -35,7 +35,7 @@ def test_a_lab_that_was_never_built_is_accepted() -> None:
 
 @pytest.mark.parametrize("name", [name for name in INVENTORIES if name != "lab"])
 def test_inventories_are_accepted(name: str, tmp_path: Path) -> None:
-    """`make validate` has nothing to say once the secrets are there."""
+    """`freehold validate` has nothing to say once the secrets are there."""
     generated = tmp_path / "generated.json"
     generated.write_text(json.dumps(variables(tmp_path)))
     status, failures = run_playbook("ansible/validate.yml", ROOT / "inventories" / name, "-e", f"@{generated}")
@@ -69,7 +69,7 @@ def test_hosts_can_be_in_every_group(inventory: Inventory, number: int) -> None:
 
 
 def test_secrets_for_a_vault_are_all_there_and_no_two_alike() -> None:
-    """What `make secrets` prints can be encrypted as it is, and nobody else has it."""
+    """What `freehold secrets` prints can be encrypted as it is, and nobody else has it."""
     command = [sys.executable, "-m", "freehold", "secrets", "--inventory", "example"]
     printed = [subprocess.run(command, capture_output=True, text=True, check=True, cwd=ROOT).stdout for _ in range(2)]
     first, second = (yaml.safe_load(text) for text in printed)
@@ -120,7 +120,7 @@ def test_missing_groups_and_empty_tiers_are_refused(inventory: Inventory) -> Non
 
 @pytest.fixture(scope="module")
 def refusal(tmp_path_factory: pytest.TempPathFactory) -> str:
-    """Return what `make validate` reports about an inventory with a mistake of each kind."""
+    """Return what `freehold validate` reports about an inventory with a mistake of each kind."""
     inventory = Inventory(tmp_path_factory.mktemp("mistakes"))
     inventory.hosts["app"]["hosts"]["app2"]["address"] = inventory.hosts["app"]["hosts"]["app1"]["address"]
     for host in inventory.hosts["data"]["hosts"].values():
@@ -195,7 +195,7 @@ def test_the_shops_secrets_are_needed_only_with_the_shop(inventory: Inventory) -
 
 
 def test_a_lab_that_lost_its_secrets_gets_no_new_ones(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Its hosts have the old ones, so `make converge` must go on refusing it."""
+    """Its hosts have the old ones, so `freehold converge` must go on refusing it."""
     (tmp_path / "pki").mkdir()
     monkeypatch.setattr("freehold.state.secrets.file", lambda _: tmp_path / "secrets.yml")
     monkeypatch.setattr(playbooks, "play", lambda *_: None)

@@ -1,4 +1,4 @@
-"""The parts on a shared host fit into its memory, or `make validate` warns."""
+"""The parts on a shared host fit into its memory, or `freehold validate` warns."""
 
 import json
 import re

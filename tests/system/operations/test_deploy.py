@@ -81,7 +81,7 @@ def running(site: Site) -> dict[str, object]:
 def test_a_deploy_fails_nothing(site: Site, rate: float, tmp_path: Path, goes_back: bool) -> None:
     """Every order gets a 202 and is processed once, during the canary phase, the rollout and the rollback.
 
-    Dashboards show each deploy, and `make history` names the command for a rollback. Without a rollback, the lab keeps
+    Dashboards show each deploy, and `freehold history` shows how to go back. Without a rollback, the lab keeps
     the new image, which has the same files as the old one.
     """
     ledger.stock_up(site, SKUS)

@@ -311,7 +311,7 @@ FOLLOWING = (("prometheus", "prometheus"), ("autoscaler", "autoscaler"), ("servi
 
 @contextmanager
 def following(policies: dict[str, object]) -> Iterator[None]:
-    """Have hosts follow the load, as an operator does: policies in the inventory, and `make autoscale`."""
+    """Have hosts follow the load, as an operator does: policies in the inventory, and `freehold autoscale`."""
     # Read last of the folder's files.
     file = ROOT / "inventories/lab/group_vars/all/zz_drill.yml"
     file.write_text(yaml.safe_dump(policies), encoding="utf-8")

@@ -1,4 +1,4 @@
-"""`make converge` finishes the restarts that an interrupted run left."""
+"""`freehold converge` finishes the restarts that an interrupted run left."""
 
 import subprocess
 import sys

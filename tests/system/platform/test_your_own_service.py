@@ -152,7 +152,7 @@ def test_it_is_watched_like_any_other(site: Site, hello: Hello) -> None:
     watch.wait_for(lambda: [] if watch.query(site, "hello_pages == 1") else ["hello_pages"])
     assert hello.get()[0] == HTTPStatus.OK
     printed = subprocess.run(
-        ["make", "--silent", "logs", "SERVICE=hello", "TEXT=GET /hello/"],
+        ["freehold", "logs", "hello", "--text", "GET /hello/"],
         capture_output=True,
         text=True,
         check=True,
@@ -181,7 +181,7 @@ def test_it_reaches_what_its_egress_names_and_nothing_else(site: Site, hello: He
 
 
 def test_another_image_comes_and_goes_and_no_request_fails(site: Site, hello: Hello) -> None:
-    """`make history` then tells who changed what when, and how to go back."""
+    """`freehold history` then tells who changed what when, and how to go back."""
     first, _ = hello.archive("first")
     second, archive = hello.archive("second")
     with hello.asked() as answers:
@@ -193,11 +193,9 @@ def test_another_image_comes_and_goes_and_no_request_fails(site: Site, hello: He
     assert hello.get() == (HTTPStatus.OK, "first")
     assert {status for status, _ in answers} == {HTTPStatus.OK}, answers
     assert {text for _, text in answers} == {"first", "second"}
-    told = subprocess.run(
-        ["make", "--silent", "history", "SERVICE=hello"], capture_output=True, text=True, check=True, cwd=ROOT
-    ).stdout
+    told = subprocess.run(["freehold", "history", "hello"], capture_output=True, text=True, check=True, cwd=ROOT).stdout
     assert told.count(first[-64:]) >= 2, told
-    assert f"make deploy SERVICE=hello IMAGE={second}" in told
+    assert f"freehold deploy hello {second}" in told
 
 
 def test_an_entry_that_left_takes_all_of_it_along(site: Site, hello: Hello) -> None:

@@ -20,7 +20,7 @@ from freehold.commands.lab import lab
 from freehold.errors import FAILED, WrongValueError
 from freehold.model.components import PORTS
 from freehold.running import etcd_keys, history
-from freehold.terminal.hints import MAKE, hint
+from freehold.terminal.hints import hint
 from freehold.terminal.progress import CommandError, Phase
 from freehold_agent.etcd import encode
 from freehold_agent.services.record import PREFIX
@@ -29,20 +29,18 @@ from tests import ROOT
 COMMANDS = [command for command in cli.freehold.commands.values() if isinstance(command, Command)]
 LOGS = {"follow": False, "inventory": "lab", "service": "", "host": "", "since": "1d", "text": "", "lines": 100}
 COST = {"inventory": "lab", "requests": 500, "orders": 0.1, "answer_kb": 1}
-# Lines that the first release accepts, with what they mean to it.
-FIRST_RELEASE: dict[str, dict[str, Any]] = {
+# Lines with what they mean.
+LINES: dict[str, dict[str, Any]] = {
     "up": {"inventory": "lab", "layout": ""},
     "validate --inventory example": {"inventory": "example"},
-    "validate --inv=example": {"inventory": "example"},
     "validate --inventory example/": {"inventory": "example"},
     "validate --inventory lab/group_vars": {"inventory": "lab/group_vars"},
     "ssh --inventory lab data1": {"inventory": "lab", "host": "data1", "words": ()},
     "orders 'dead-letters list' --host app1": {"inventory": "lab", "host": "app1", "words": ("dead-letters list",)},
     "history --inventory lab": {"inventory": "lab", "service": "", "as_json": False},
     "logs --lines 7 --host '' --since 1m --text '' etcd": LOGS | {"service": "etcd", "lines": 7, "since": "1m"},
-    "logs --te 'a  \"b\"' --li=5": LOGS | {"text": 'a  "b"', "lines": 5},
+    "logs --text 'a  \"b\"' --lines=5": LOGS | {"text": 'a  "b"', "lines": 5},
     "cost --requests 1e3 --orders .5 --answer-kb 0": COST | {"requests": 1000, "orders": 0.5, "answer_kb": 0},
-    "cost --req 9": COST | {"requests": 9},
     "prices --inventory lab": {"inventory": "lab"},
     "test --role '' lint app": {"tiers": ("lint", "app"), "role": ""},
     "test roles --role etcd": {"tiers": ("roles",), "role": "etcd"},
@@ -66,10 +64,9 @@ def refusal(line: str, **variables: str) -> str:
     return done.stderr
 
 
-@pytest.mark.parametrize("line", FIRST_RELEASE)
-def test_lines_of_the_first_release_mean_the_same(line: str) -> None:
-    """Also those with the beginning of an option's name."""
-    assert parsed(cli.freehold, line) == FIRST_RELEASE[line]
+@pytest.mark.parametrize("line", LINES)
+def test_lines_are_parsed(line: str) -> None:
+    assert parsed(cli.freehold, line) == LINES[line]
 
 
 @pytest.mark.parametrize(
@@ -80,16 +77,8 @@ def test_lines_of_the_first_release_mean_the_same(line: str) -> None:
         ("ssh data1 ls --all /", {"host": "data1", "words": ("ls", "--all", "/")}),
     ],
 )
-def test_the_lab_has_its_own_program(line: str, meaning: dict[str, Any]) -> None:
-    """`python -m freehold.lab` and `freehold lab` are the same."""
+def test_lines_for_the_lab_are_parsed(line: str, meaning: dict[str, Any]) -> None:
     assert parsed(lab, line) == meaning
-
-
-def test_the_lab_s_program_lists_its_commands() -> None:
-    """It is a module of its own."""
-    command = [sys.executable, "-m", "freehold.lab", "--help"]
-    shown = subprocess.run(command, capture_output=True, text=True, check=True, cwd=ROOT).stdout
-    assert [name for name in lab.commands if f"\n  {name} " not in shown] == []
 
 
 @pytest.mark.parametrize("command", COMMANDS, ids=lambda command: str(command.name))
@@ -101,25 +90,26 @@ def test_examples_are_right(command: Command) -> None:
 
 
 @pytest.mark.parametrize(
-    ("line", "variable", "value", "wrong"),
+    ("line", "wrong"),
     [
-        ("logs etcd --since 5x", "SINCE", "5x", "must be a number with s, m, h or d, such as 15m (it is 5x)"),
-        ("logs etcd --lines 0", "LINES", "0", "must be a whole number from 1 to 20000 (it is 0)"),
-        ("cost --requests nan", "RATE", "nan", "must be a number above 0 (it is nan)"),
-        ("cost --orders 2", "ORDERS", "2", "must be a number from 0 to 1 (it is 2)"),
-        ("down --inventory example", "INVENTORY", "example", "must be lab (it is example)"),
+        ("logs etcd --since 5x", "must be a number with s, m, h or d, such as 15m (it is 5x)"),
+        ("logs etcd --lines 0", "must be a whole number from 1 to 20000 (it is 0)"),
+        ("cost --requests nan", "must be a number above 0 (it is nan)"),
+        ("cost --orders 2", "must be a number from 0 to 1 (it is 2)"),
+        ("down --inventory example", "must be lab (it is example)"),
     ],
 )
-def test_errors_name_what_the_user_typed(line: str, variable: str, value: str, wrong: str) -> None:
-    """An option, or a variable of make. The example is written the same way."""
-    option = line.split()[-2]
+def test_errors_name_what_the_user_typed(line: str, wrong: str) -> None:
     shown = refusal(line)
-    assert shown.startswith(f"{option} {wrong}")
-    assert "\nExample: python -m freehold " in shown
-    shown = refusal(line.partition(" ")[0], FREEHOLD_MAKE="1", SERVICE="etcd", **{variable: value})
-    assert shown.startswith(f"{variable} {wrong}")
-    assert "\nExample: make " in shown
+    assert shown.startswith(f"{line.split()[-2]} {wrong}")
     assert "\x1b" not in shown
+
+
+def test_messages_name_a_program_that_the_shell_finds() -> None:
+    """After `make up`, a clone's `.venv` is not in PATH."""
+    folder = Path(sys.executable).parent
+    assert "\nExample: freehold ssh node1" in refusal("ssh", PATH=f"{folder}:{os.defpath}")
+    assert f"\nExample: {shlex.quote(f'{folder}/freehold')} ssh node1" in refusal("ssh", PATH=os.defpath)
 
 
 def test_an_empty_inventory_is_refused() -> None:
@@ -127,7 +117,7 @@ def test_an_empty_inventory_is_refused() -> None:
     assert "--inventory must be one of " in refusal("converge --inventory ''")
 
 
-def test_only_make_reads_its_variables() -> None:
+def test_other_variables_set_no_parameter() -> None:
     """Others may have a variable HOST or ROLE for something else."""
     assert refusal("ssh", HOST="a/b").startswith("Missing argument HOST.")
 
@@ -138,56 +128,57 @@ def test_a_variable_chooses_the_default_inventory() -> None:
     assert "(it is second)" in refusal("validate --inventory second", FREEHOLD_INVENTORY="first")
 
 
-def test_make_runs_every_command() -> None:
-    """The Makefile lists them, but describes none."""
-    make = ["make", "--silent", "--eval=show: ; echo $(COMMANDS)", "show"]
-    listed = subprocess.run(make, capture_output=True, text=True, check=True, cwd=ROOT).stdout.split()
-    assert sorted(listed) == sorted(str(command.name) for command in COMMANDS if command.is_target)
-    shown = subprocess.run(["make"], capture_output=True, text=True, check=True, cwd=ROOT).stdout
-    assert [name for name in listed if not re.search(rf"^  make {name} +[A-Z]", shown, re.MULTILINE)] == []
+def make(line: str) -> subprocess.CompletedProcess[str]:
+    """Run make with a program that prints its arguments. The variables of a calling make stay out."""
+    command = ["make", "PYTHON=true", "FREEHOLD=printf '%q '", "SHELL=bash", *shlex.split(line)]
+    return subprocess.run(command, capture_output=True, text=True, check=False, cwd=ROOT, env={"PATH": os.defpath})
 
 
-def test_hints_are_typed_like_the_current_command() -> None:
-    """With make or without; the default inventory is left out."""
-    values = {"service": "keycloak", "inventory": "example"}
-    for program, line in (
-        (MAKE, "make logs SERVICE=keycloak INVENTORY=example"),
-        ("freehold", "freehold logs keycloak --inventory example"),
-    ):
-        with click.Context(cli.freehold, info_name=program):
-            assert hint("logs", **values) == line
-            assert hint("status", inventory="lab") == f"{program} status"
+@pytest.mark.parametrize(
+    ("target", "line"),
+    [
+        ("up", "up"),
+        ("up LAYOUT=nine INVENTORY=example", "up --layout nine --inventory example"),
+        ("down INVENTORY=example", "down --inventory example"),
+        ("clean INVENTORY=example", "clean --inventory example"),
+        ("test-roles ROLE=etcd", "test roles --role etcd"),
+        ("test-full PART='deploys hosts'", "test-full --part 'deploys hosts'"),
+        ("bench QUICK=1 PUBLISH=0 RATE=50", "bench --quick --rate 50"),
+        ("drill NAME=update", "drill update"),
+    ],
+)
+def test_make_passes_its_variables_on(target: str, line: str) -> None:
+    assert shlex.split(make(target).stdout) == shlex.split(line)
+    parsed(cli.freehold, line)
 
 
-@pytest.mark.parametrize(("program", "flag"), [(MAKE, "CANARY=1"), ("freehold", "--canary")])
-def test_a_hint_with_a_flag(program: str, flag: str) -> None:
-    """Only make gives a flag a value."""
-    with click.Context(cli.freehold, info_name=program):
-        assert hint("deploy", canary=True) == f"{program} deploy {flag}"
+def test_make_lists_its_targets_and_leads_to_the_other_commands() -> None:
+    assert re.search(r"^  make up +Build", make("").stdout, re.MULTILINE)
+    refused = make("status")
+    assert refused.returncode
+    assert ".venv/bin/freehold --help" in refused.stderr
 
 
-def hints() -> list[tuple[str, dict[str, Any]]]:
-    """Return the command and the values of each hint in the source, with a placeholder for each text."""
+def test_a_hint_leaves_out_the_default_inventory(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delenv("FREEHOLD_INVENTORY", raising=False)
+    assert hint("logs", "keycloak", follow=True, text="a b", inventory="lab") == (
+        "freehold logs keycloak --follow --text 'a b'"
+    )
+    monkeypatch.setenv("FREEHOLD_INVENTORY", "example")
+    assert hint("status", inventory="lab") == "freehold status --inventory lab"
+
+
+def test_each_hint_matches_its_command() -> None:
+    """Operations cannot import the commands, so nothing else compares them."""
     nodes = [node for file in ROOT.glob("freehold/**/*.py") for node in ast.walk(ast.parse(file.read_text()))]
     calls = [node for node in nodes if isinstance(node, ast.Call) and ast.unparse(node.func) == "hint"]
-    return [
-        (name.value, {str(one.arg): ast.unparse(one.value) == "True" or f"a {one.arg}" for one in call.keywords})
-        for call in calls
-        for name in ast.walk(call.args[0])
-        if isinstance(name, ast.Constant) and isinstance(name.value, str)
-    ]
-
-
-@pytest.mark.parametrize("program", [MAKE, "freehold"])
-def test_each_hint_matches_its_command(program: str) -> None:
-    """Operations cannot import the commands, so they write hints by a rule."""
-    assert len(hints()) > 20
-    for name, values in hints():
-        command = next(one for one in COMMANDS if one.name == name)
-        names = {str(one.envvar).lower(): str(one.name) for one in command.described}
-        given = {names[key]: "1" if value is True else value for key, value in values.items()}
-        with click.Context(cli.freehold, info_name=program):
-            assert hint(name, **values) == command.typed(program, given)
+    assert len(calls) > 20
+    for call in calls:
+        for name in (node.value for node in ast.walk(call.args[0]) if isinstance(node, ast.Constant)):
+            parameters = cli.freehold.commands[str(name)].params
+            options = {f"--{one.arg}".replace("_", "-") for one in call.keywords}
+            assert options <= {one.opts[0] for one in parameters}, ast.unparse(call)
+            assert len(call.args[1:]) <= sum(isinstance(one, click.Argument) for one in parameters), ast.unparse(call)
 
 
 def test_a_shell_completes_names(tmp_path: Path) -> None:
@@ -237,7 +228,7 @@ def test_history_is_read_by_people_and_programs(
     history.show("lab", "")
     shown = capsys.readouterr().out
     assert "2026-05-01 10:00:00  ann        shop             shop@sha256:c\n" in shown
-    assert "to restore the previous image: make deploy SERVICE=shop IMAGE=shop@sha256:c\n" in shown
+    assert "to restore the previous image: freehold deploy shop shop@sha256:c\n" in shown
     assert "mails runs nothing yet\n" in shown
     with pytest.raises(WrongValueError, match=r"^must be a service that was deployed: mails, shop \(it is cart\)$"):
         history.show("lab", "cart")

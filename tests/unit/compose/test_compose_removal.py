@@ -70,7 +70,7 @@ def test_its_data_stays_and_remains_its_own(
     removal.remove("production", "shop", delete_data=False, confirm="production")
     assert (platform.plays, record.read(platform.file)) == (["validate", "site"], blog)
     assert record.owners(platform.file)["shop"] == (owner or record.Owner(names=NAMES))
-    assert "remove SERVICE=shop PROJECT=1 DELETE_DATA=1" in capsys.readouterr().out
+    assert "remove shop --project --delete-data" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize("failing", ["site", "remove"])

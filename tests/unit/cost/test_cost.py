@@ -1,4 +1,4 @@
-"""`make cost`: no bill has a guess."""
+"""`freehold cost`: no bill has a guess."""
 
 import collections
 import datetime
@@ -38,7 +38,7 @@ def shown(region: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFi
 
 
 def download(region: str, names: set[str]) -> None:
-    """Store a price of 7 USD for each of these items, as `make prices` does."""
+    """Store a price of 7 USD for each of these items, as `freehold prices` does."""
     day = datetime.date(2026, 12, 1)
     file = Prices(region).download
     file.parent.mkdir(parents=True)
@@ -160,7 +160,7 @@ def test_a_region_without_prices_is_reported_first(
 ) -> None:
     first, second, *_ = shown("eu-west-3", monkeypatch, capsys).splitlines()
     assert first.startswith("Freehold has no prices for eu-west-3")
-    assert "`make prices INVENTORY=shop`" in first
+    assert "`freehold prices --inventory shop`" in first
     assert second.startswith("USD per month in us-east-1,")
 
 
@@ -170,7 +170,7 @@ def test_each_price_of_another_region_is_named(
     """At the top and in its line. HOSTS have no snapshots, so their price does not matter."""
     download("eu-west-3", set(Prices().entries) - {"disk", "snapshot"})
     lines = shown("eu-west-3", monkeypatch, capsys).splitlines()
-    assert "`make prices INVENTORY=shop`" in lines[0]
+    assert "`freehold prices --inventory shop`" in lines[0]
     assert lines[1] == "  disks"
     assert lines[2].startswith("USD per month in eu-west-3,")
     assert [line.split()[0] for line in lines if line.endswith("(price of us-east-1)")] == ["disks"]

@@ -1,4 +1,4 @@
-"""`make prices`: each price has a source and a date, and can be updated from the AWS price list."""
+"""`freehold prices`: each price has a source and a date, and can be updated from the AWS price list."""
 
 import datetime
 import re

@@ -16,7 +16,7 @@ from tests.support.certificates import certify
 def test_the_edge_is_trusted_by_its_own_authority_and_by_public_ones(
     served: str, taken: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """`haproxy_certificate` is a public one as a rule, and `make up` and `make token` come by the edge."""
+    """`haproxy_certificate` is a public one as a rule, and `make up` and `freehold token` come by the edge."""
     certificates = {name: certify(tmp_path, name) for name in ("own", "public", "stranger")}
     monkeypatch.setenv("SSL_CERT_FILE", str(certificates["public"]))
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

@@ -39,7 +39,7 @@ def test_the_secrets_of_a_fresh_clone_go_into_a_vault(clone: Path, tmp_path: Pat
         "ANSIBLE_VAULT_PASSWORD_FILE": str(password),
         "PYTHONPATH": sysconfig.get_path("purelib"),
     }
-    make = f"make -s secrets INVENTORY=example PYTHON={Path(sys.executable).resolve()}"
+    make = f"make venv PYTHON={Path(sys.executable).resolve()} && .venv/bin/freehold secrets --inventory example"
     done = subprocess.run(
         ["bash", "-o", "pipefail", "-c", f"{make} | ansible-vault encrypt --output {vault}"],
         capture_output=True,
@@ -62,7 +62,7 @@ def test_the_secrets_of_a_fresh_clone_go_into_a_vault(clone: Path, tmp_path: Pat
 
 @pytest.mark.parametrize("arguments", ["nothing", "token --inventory nowhere", "logs", "ssh", "test nothing"])
 def test_errors_are_no_result(arguments: str) -> None:
-    """`$(make -s token)` in a script is empty where there is no token."""
+    """`$(freehold token)` in a script is empty where there is no token."""
     command = [sys.executable, "-m", "freehold", *arguments.split()]
     done = subprocess.run(command, capture_output=True, text=True, check=False, cwd=ROOT)
     assert (done.returncode, done.stdout) == (2, "")

@@ -131,7 +131,7 @@
       register: base_versions
       failed_when: base_versions.stdout != 'verify-library=2verify-part=1'
 
-    - name: Check that `make status` lists the waiting update
+    - name: Check that `freehold status` lists the waiting update
       ansible.builtin.script:
         cmd: >-
           {{ playbook_dir }}/../../../../freehold/operations/monitoring/probe.py status etcd.service:etcd-server 2379
