@@ -132,7 +132,7 @@ def test_the_controller_has_the_policy_and_a_unit_for_the_autoscaler(account: Ac
     unit = configparser.ConfigParser(strict=False)
     unit.read_string(files["/etc/systemd/system/freehold-autoscale.service"])
     assert unit["Service"]["ExecStart"].endswith(" -m freehold autoscale --inventory aws-three")
-    assert "export INVENTORY=aws-three\n" in files["/etc/profile.d/freehold.sh"]
+    assert "export FREEHOLD_INVENTORY=aws-three\n" in files["/etc/profile.d/freehold.sh"]
 
 
 def test_backups_have_a_bucket_whose_versions_the_hosts_cannot_delete_and_volumes_have_snapshots(
