@@ -6,7 +6,6 @@ from typing import Any
 import jsonschema
 import pytest
 import yaml
-from ansible_collections.freehold.platform.plugins.filter import retired
 from ansible_collections.freehold.platform.plugins.filter.services import complete_services, shape_problems
 
 from freehold.dev.service_docs import SCHEMA
@@ -78,21 +77,6 @@ def test_the_schema_accepts_valid_entries_and_templates_and_shows_mistakes() -> 
     mistakes = {"replica": 2, "port": "eighty", "kind": "cron", "needs": {"mysql": {}}, "task": {"warm": 99}}
     for key, wrong in mistakes.items():
         assert not validator.is_valid({"services": [SHOP | {key: wrong}]}), key
-
-
-def test_retired_filters_still_answer() -> None:
-    filters = retired.FilterModule().filters()
-    scaling = {"min": 1, "max": 2, "metrics": [{"name": "rate", "target": 1}]}
-    keys = {"needs": {"valkey": {}}, "volumes": ["data:/data"], "hosts": "app", "scaling": scaling, "hang_seconds": 30}
-    more = {"settings": {"DB": "{needs.postgres.url}"}, "schedules": [{"name": "a", "cron": "x", "command": ["b"]}]}
-    entry = filters["with_needs"](filters["with_defaults"](SHOP | keys | more))
-    assert (entry["needs"], entry["egress"]) == ({"valkey": {"name": "shop"}}, ["valkey_proxy"])
-    assert filters["container_problems"](entry) == ["`hang_seconds` of shop needs `health`, the path that is checked"]
-    assert [len(filters[name](entry)) for name in ("placeholder_problems", "schedule_problems")] == [1, 1]
-    assert "the volume data is on one host" in filters["volume_host_problems"]([entry], GROUPS)[0]
-    assert filters["unanswerable_policies"]([entry]) == ["shop"]
-    policies = [{"name": "shop", "hosts": "app", "min": 20, "max": 19}]
-    assert filters["narrow_policies"](policies) == filters["crowded_policies"](policies, GROUPS, 9) == ["shop"]
 
 
 @pytest.mark.parametrize("empty", [[], "", False, None])
