@@ -193,7 +193,7 @@ class Service(Container, frozen=True):
 
     def complete(self) -> Self:
         """Return the service with the defaults that depend on other keys, and with all that its keys imply."""
-        # Inventories of the first release name their first image by its digest, and expect no deploy of a change.
+        # A digest without a tag names only the first image, as the sample shop's entries do. Later ones are deployed.
         is_digest = re.fullmatch(r"[^:]*@sha256:\w*|", self.image)
         service = self.with_defaults(
             kind="web" if self.routes else self.kind,

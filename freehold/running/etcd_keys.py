@@ -7,10 +7,8 @@ from subprocess import CompletedProcess
 from freehold.connect import ssh
 from freehold.inventory import resolved
 
-# The exit status on a host of the first release, which has no password for etcd.
-NO_LOGIN = 78
-LIST = f"""
-password=$(cat /etc/etcd-root-password) || exit {NO_LOGIN}
+LIST = """
+password=$(cat /etc/etcd-root-password) || exit
 cd /etc/freehold/pki
 ETCDCTL_USER="root:$password" exec etcdctl --endpoints="https://127.0.0.1:$1" --cacert=ca.crt --cert=etcd.crt \\
   --key=etcd.key --dial-timeout=10s --command-timeout=10s --write-out=json get --prefix "$2"

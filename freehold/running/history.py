@@ -6,7 +6,7 @@ from collections.abc import Collection
 from dataclasses import asdict, dataclass
 from operator import itemgetter
 
-from freehold.connect import playbooks, ssh
+from freehold.connect import ssh
 from freehold.errors import NoAnswerError, UserError, WrongValueError
 from freehold.inventory import resolved
 from freehold.running import etcd_keys
@@ -62,8 +62,6 @@ def read(inventory: str) -> dict[str, History]:
     values, answers = etcd_keys.below(resolved.platform(inventory), PREFIX)
     if values is not None:
         return _from_keys(values)
-    if any(done.returncode == etcd_keys.NO_LOGIN for done in answers.values()):
-        return _from_playbook(inventory)
     for host, done in answers.items():
         notes.print(f"{host}: {ssh.last_words(done)}")
     unreachable = all(done.returncode == ssh.NOT_REACHED for done in answers.values())
@@ -80,18 +78,6 @@ def _from_keys(values: dict[str, str]) -> dict[str, History]:
         elif entry.startswith("history/"):
             changes[name].append(json.loads(value))
     return {name: _history(images[name], sorted(changes[name], key=itemgetter("at"))) for name in sorted(images)}
-
-
-def _from_playbook(inventory: str) -> dict[str, History]:
-    """Return the histories with the login of the inventory."""
-    answers = playbooks.answers(inventory, HOSTS, "history")
-    record = next((answer for answer in answers.values() if "histories" in answer), None)
-    if record is None:
-        for host, answer in answers.items():
-            notes.print(f"{host}: {answer.get('msg', 'does not answer')}")
-        raise UserError(UNREADABLE)
-    images: dict[str, str] = record["images"]
-    return {name: _history(images[name], record["histories"][name]) for name in sorted(images)}
 
 
 def _history(image: str, entries: list[dict[str, str]]) -> History:

@@ -13,7 +13,7 @@ from ansible_collections.freehold.platform.plugins.plugin_utils.agent_programs i
 from ansible.plugins.action import ActionBase
 
 SOURCES = ("src", "copy", "agent", "content", "link")
-KEYS = {*SOURCES, "dest", "owner", "group", "mode", "validate", "secret", "audit", "same_as", "vars"}
+KEYS = {*SOURCES, "dest", "owner", "group", "mode", "validate", "secret", "audit", "vars"}
 
 
 class ActionModule(ActionBase):
@@ -72,7 +72,6 @@ class ActionModule(ActionBase):
             "mode": str(entry.get("mode", "0644")),
             "validate": entry.get("validate"),
             "audit": str(entry.get("audit", "")),
-            "same_as": str(entry.get("same_as", "")),
             "secret": bool(entry.get("secret", False)),
         }
 

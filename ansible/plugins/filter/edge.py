@@ -8,7 +8,6 @@ from freehold.model.section import Place, Problem, keys, parse
 from freehold.model.services import problems_about, read_only
 
 Entries = Iterable[Mapping[str, Any]]
-CALLS_PORTS = ("host_proxy_calls", "calls_out", "replica_checks")
 
 
 def _targets(services: Entries, problems: list[Problem]) -> list[edge.Target]:
@@ -70,14 +69,11 @@ def wafs(services: Entries) -> list[dict[str, Any]]:
 
 def edge_tcp(services: Entries, stores: Mapping[str, Any], access: Entries, ports: Mapping[str, int]) -> dict[str, Any]:
     """Return `topology_tcp`, for entries as they are written and for `topology_published`."""
-    services = list(services)
     chosen = (one for one in services if one.get("kind") == "tcp" or one.get("publish"))
     read = read_only(chosen, "publish", "kind", "hosts", "volumes", "routes", "health", "metrics")
     valid = [service for service, problems in read if not problems]
     entries = [one.publish.for_roles(one.name, one.hosts, f"service-{one.name}") for one in valid if one.publish]
     more, wrong = publish.read_stores(stores)
-    if not any(one.get("calls") for one in services):  # an inventory of 0.1.0 may publish these
-        ports = {name: port for name, port in ports.items() if name not in CALLS_PORTS}
     return publish.with_access(entries + more, [one for _, problems in read for one in problems] + wrong, access, ports)
 
 

@@ -6,7 +6,6 @@ from __future__ import annotations
 import base64
 import grp
 import gzip
-import hashlib
 import json
 import os
 import pwd
@@ -37,8 +36,7 @@ options:
         link).
       - Except for C(link), an entry can also have C(owner) and C(group) (default root), C(mode) (default 0644),
         C(validate) (a command in which %s is the new file), C(secret) (never show the content in a diff) and C(vars)
-        (variables of this template only). C(audit) is a line for the journal when the content changes. C(same_as)
-        is the SHA-256 of an earlier content with the same effect; a file that has it keeps its modification time.
+        (variables of this template only). C(audit) is a line for the journal when the content changes.
     type: list
     elements: dict
   directories:
@@ -184,8 +182,6 @@ class Tree:
                     self._module.fail_json(
                         msg=f"{dest} was not changed, `{entry['validate']}` refuses it: {(err or out).strip()}"
                     )
-            if old and entry["same_as"] == hashlib.sha256(old).hexdigest():
-                os.utime(temporary, ns=(now.st_atime_ns, now.st_mtime_ns))
             self._changes(dest)
             os.replace(temporary, dest)
             if entry["audit"] and old != data:

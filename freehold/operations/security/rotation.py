@@ -207,8 +207,6 @@ def _steps(inventory: str, state: Path, code: str, *, downtime: bool) -> Vault:
     if not (was_interrupted := bool(Vault(inventory).values.get(VARIABLE))):
         _begin(inventory, state, code)
     vault = Vault(inventory)
-    if KEYS not in vault.values:  # an earlier version has begun this rotation
-        vault.change(_new_keys())
     while rotation := vault.values.get(VARIABLE):
         if not isinstance(rotation, dict) or rotation.get("step") not in steps:
             raise UserError(f"{VARIABLE} in {paths.short(vault.file)} must have a step: {', '.join(steps)}.")

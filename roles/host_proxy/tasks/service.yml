@@ -1,7 +1,7 @@
 ---
-- name: Replace the HAProxy service, which the package or the first release started
-  ansible.builtin.script:
-    cmd: take-over.sh
+- name: Stop the HAProxy service that Debian's package starts  # noqa: command-instead-of-module
+  ansible.builtin.command:
+    cmd: systemctl disable --now haproxy
     removes: /etc/systemd/system/multi-user.target.wants/haproxy.service
   when: "'edge' not in group_names"
 

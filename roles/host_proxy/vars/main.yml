@@ -10,7 +10,6 @@ __host_proxy_announce_seconds: "{{ 6 if __host_proxy_host_services else 2 }}"
 __host_proxy_state: "{{ __host_proxy_run }}/server-state"
 __host_proxy_started: "{{ __host_proxy_run }}/started"
 # Exists while the service takes over from another one.
-__host_proxy_taken: "{{ __host_proxy_run }}/taken-over"
 # A replica or another program on this host may take this long to answer a health check.
 __host_proxy_check_seconds: 5
 # After a start, the health checks need this long to find out which replicas are down.

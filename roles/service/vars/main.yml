@@ -182,9 +182,8 @@ __service_programs:
   - {agent: checks.program, dest: "{{ __service_agent_dir }}/checks.py", mode: "0755"}
   - {src: check.service.j2, dest: /etc/systemd/system/freehold-check@.service}
   - {agent: jobs.program, dest: "{{ __service_agent_dir }}/jobs.py", mode: "0755"}
-  # Runners that are older than this file are replaced. Those of 0.1.0 behave the same, until tasks/ changes that.
-  - {agent: tasks.runner, dest: "{{ __service_agent_dir }}/task_runner.py",
-     same_as: e49edbe3a3df36aadf130f765fa4f62f421e3a86d2ecb2405fb03d00c3f2008c}
+  # Runners that are older than this file are replaced.
+  - {agent: tasks.runner, dest: "{{ __service_agent_dir }}/task_runner.py"}
   - {agent: volumes.program, dest: "{{ __service_agent_dir }}/volumes.py", mode: "0755"}
   - {src: volumes.service.j2, dest: /etc/systemd/system/freehold-volumes.service}
   - {src: volumes.timer.j2, dest: /etc/systemd/system/freehold-volumes.timer}

@@ -19,7 +19,7 @@ from freehold.commands.command import Command
 from freehold.commands.lab import lab
 from freehold.errors import FAILED, WrongValueError
 from freehold.model.components import PORTS
-from freehold.running import etcd_keys, history
+from freehold.running import history
 from freehold.terminal.hints import hint
 from freehold.terminal.progress import CommandError, Phase
 from freehold_agent.etcd import encode
@@ -208,19 +208,16 @@ RECORD: dict[str, Any] = {
 }
 
 
-@pytest.mark.parametrize("status", [0, etcd_keys.NO_LOGIN])
 def test_history_is_read_by_people_and_programs(
-    status: int, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """From the keys that etcdctl lists. Only hosts without a password for etcd need the playbook."""
+    """From the keys that etcdctl lists."""
     keys = {f"{name}/image": image for name, image in RECORD["images"].items()} | {"shop/declared": "shop:1"}
     keys |= {f"shop/history/{one['at']}": json.dumps(one) for one in RECORD["histories"]["shop"]}
     pairs = [{"key": encode(f"{PREFIX}{key}")} | ({"value": encode(one)} if one else {}) for key, one in keys.items()]
-    listed = subprocess.CompletedProcess([], status, json.dumps({"kvs": pairs}))
+    listed = subprocess.CompletedProcess([], 0, json.dumps({"kvs": pairs}))
     monkeypatch.setattr("freehold.inventory.resolved.platform", lambda _: SimpleNamespace(ports=PORTS, log_ins=str))
     monkeypatch.setattr("freehold.connect.ssh.ask_any", lambda *_: {"data1": listed})
-    answers = {"app1": {"unreachable": True}, "app2": RECORD} if status else {}
-    monkeypatch.setattr("freehold.connect.playbooks.answers", lambda *_: answers)
     history.show("lab", "shop", as_json=True)
     shop = json.loads(capsys.readouterr().out)["shop"]
     assert shop["image"] == "shop@sha256:b"

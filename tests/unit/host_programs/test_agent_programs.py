@@ -1,8 +1,6 @@
 """A program of the agent is one file with the modules that it imports, and Ansible's modules get the same code."""
 
 import ast
-import hashlib
-import os
 import re
 import subprocess
 import sys
@@ -62,14 +60,8 @@ def test_a_program_has_its_own_help_and_a_traceback_shows_its_lines(tmp_path: Pa
 
 
 @pytest.mark.parametrize("strategy", ["freehold.platform.freehold", "linear"])
-def test_a_program_is_installed_and_keeps_the_time_of_an_equivalent_one(tmp_path: Path, strategy: str) -> None:
-    """A newer file would make the converge replace the runners of tasks. The module itself imports from the agent."""
-    files = []
-    for name in ("same", "other"):
-        (tmp_path / name).write_text(name, encoding="utf-8")
-        os.utime(tmp_path / name, (1, 1))
-        files.append({"agent": "tasks.runner", "dest": str(tmp_path / name), **USER})
-        files[-1]["same_as"] = hashlib.sha256(b"same").hexdigest()
+def test_a_program_is_installed(tmp_path: Path, strategy: str) -> None:
+    """The module itself imports from the agent."""
+    files = [{"agent": "tasks.runner", "dest": str(tmp_path / "runner"), **USER}]
     play(tmp_path, [{**LOCAL, "strategy": strategy, "tasks": [{"freehold.platform.config_files": {"files": files}}]}])
-    assert (tmp_path / "same").read_text(encoding="utf-8") == program("tasks.runner")
-    assert (tmp_path / "same").stat().st_mtime == 1 < (tmp_path / "other").stat().st_mtime
+    assert (tmp_path / "runner").read_text(encoding="utf-8") == program("tasks.runner")

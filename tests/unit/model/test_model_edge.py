@@ -108,12 +108,9 @@ def test_a_name_takes_requests_from_its_wildcard(new: str, old: str, *, is_taken
     assert takes({"host": new, "path": "/a"}, {"host": old, "path": "/"}, "shop.example.com") == is_taken
 
 
-def test_the_ports_of_calls_can_be_published_while_no_service_calls() -> None:
+def test_the_ports_of_calls_cannot_be_published() -> None:
     entry = {"name": "git", "kind": "tcp", "publish": {"port": 8445, "allow": "0.0.0.0/0"}}
-    assert edge_tcp([entry], {}, [], PORTS)["problems"] == []
-    assert (
-        "another port than 8445" in edge_tcp([entry, {"name": "web", "calls": ["git"]}], {}, [], PORTS)["problems"][0]
-    )
+    assert "another port than 8445" in edge_tcp([entry], {}, [], PORTS)["problems"][0]
 
 
 def test_a_route_gets_no_certificate_for_a_name_of_the_platform() -> None:

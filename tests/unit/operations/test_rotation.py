@@ -122,15 +122,6 @@ def test_an_interrupted_rotation_continues_and_a_second_one_keeps_the_keys_of_st
     assert (inventory / "vault.yml").read_bytes().startswith(b"$ANSIBLE_VAULT")
 
 
-@pytest.mark.usefixtures("inventory")
-def test_a_rotation_that_an_earlier_version_began_replaces_the_signing_keys(monkeypatch: pytest.MonkeyPatch) -> None:
-    Vault(NAME).change({rotation.VARIABLE: {"step": "forget"}})
-    keys = []
-    monkeypatch.setattr(playbooks, "play", lambda *_, **__: keys.append(Vault(NAME).values[rotation.KEYS]))
-    rotation.rotate(NAME)
-    assert keys[0]
-
-
 def test_the_passphrase_changes_only_after_the_user_has_its_sheet(
     inventory: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
