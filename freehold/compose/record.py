@@ -16,6 +16,7 @@ from freehold.inventory import vault
 from freehold.locks import locked
 from freehold.state import compose_entries, secrets
 from freehold.state.compose_entries import EARLIER_KEYS, KEY
+from freehold.upgrade import compose_file
 
 VARIABLE = "topology_compose_services"
 # For each service of a Compose file, the secrets that formats 1 to 4 put into the vault. Its next deploy removes them.
@@ -67,7 +68,7 @@ def written(file: Path, variable: str = VARIABLE) -> dict[str, Any]:
         content = None
     if not isinstance(content, dict) or content.keys() - {VARIABLE, NAMES, OWNERS}:
         raise UserError(f"{file} must be YAML with only {VARIABLE}, {NAMES} and {OWNERS}. Restore or rename it.")
-    return content.get(variable) or {}
+    return compose_file.converted(content).get(variable) or {}
 
 
 def read(file: Path, variable: str = VARIABLE) -> dict[str, Any]:
@@ -114,10 +115,7 @@ def _key(inventory: str) -> str:
 def owners(file: Path) -> dict[str, Owner]:
     """Return what each project owns."""
     try:
-        return {
-            project: Owner(**{key: value for key, value in values.items() if key != "defaults"})  # of format 4
-            for project, values in read(file, OWNERS).items()
-        }
+        return {project: Owner(**values) for project, values in read(file, OWNERS).items()}
     except TypeError, AttributeError:
         raise UserError(f"{file}: each of {OWNERS} can have {', '.join(asdict(Owner()))}. Restore the file.") from None
 
@@ -139,10 +137,7 @@ def changed(
     projects = {name: found for name, found in projects.items() if found}
     root = yaml.compose(secrets.as_yaml({VARIABLE: projects}), _Loader)
     assert root is not None
-    for _, listed in root.value[0][1].value:
-        for name, value in (pair for entry in listed.value for pair in entry.value):
-            if name.value == "archive":  # a template that 0.1.0 wrote, and never a user's text
-                value.tag, value.style = "tag:yaml.org,2002:str", '"'
+    compose_file.keep_archives(root.value[0][1])
     owned = {name: asdict(one) for name, one in (owners(file) | ({project: owner} if owner else {})).items()}
     text = yaml.serialize(root, allow_unicode=True, width=1000)
     text += secrets.as_yaml({NAMES: read(file, NAMES) | names, OWNERS: owned})

@@ -47,7 +47,7 @@ class SharedState:
         if not newest or (newest["version"] <= self._record()["version"] and {KEY, AUTHORITIES} <= own.keys()):
             return []
         theirs = newest["files"]
-        # Earlier versions of Freehold leave the numbers out of their copy.
+        # A number is chosen only once, so a copy without numbers does not delete those of this folder.
         names = [name for name in FILES if name in theirs or name != service_numbers.FILE]
         changed = [name for name in names if own.get(name) != theirs.get(name)]
         is_known = _digest(own) == self._record()["digest"]

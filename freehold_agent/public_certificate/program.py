@@ -12,6 +12,7 @@ import json
 import sys
 from pathlib import Path
 
+from ..upgrade import own_certificate
 from . import presented
 from .agent import Agent
 from .settings import Settings
@@ -21,7 +22,9 @@ def main(arguments: list[str]) -> None:
     """Run the command."""
     match arguments:
         case [settings, "keep"]:
-            Agent(Settings.read(Path(settings))).run()
+            read = Settings.read(Path(settings))
+            own_certificate.migrate(read.folder)
+            Agent(read).run()
         case [settings, "check"]:
             print(json.dumps(presented.check(Settings.read(Path(settings))).refused))
         case [settings, "metrics", file]:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import base64
 import contextlib
 import json
 from pathlib import Path
@@ -21,27 +20,7 @@ def load(settings: Settings) -> Certificate | None:
     """Return the certificate that this host has, if any."""
     with contextlib.suppress(FileNotFoundError, ValueError):
         return Certificate.parse(**json.loads((settings.folder / RECORD).read_text(encoding="ascii")))
-    with contextlib.suppress(FileNotFoundError, ValueError):
-        pem = (settings.folder / SERVED).read_text(encoding="ascii")
-        return Certificate.parse(pem, _earlier_directory(settings.folder, pem), inherited=True)
     return None
-
-
-def _earlier_directory(folder: Path, pem: str) -> str:
-    """Return the ACME directory of a certificate that the host ordered for itself alone; empty if it is unknown."""
-
-    def has_it(file: Path) -> bool:
-        return file.exists() and "".join(file.read_text(encoding="ascii").split()) in "".join(pem.split())
-
-    if has_it(folder / "dns/site.crt") and (folder / "dns/requested").exists():
-        return (folder / "dns/requested").read_text(encoding="utf-8").partition(" ")[0]
-    if has_it(issued := folder / "certs/site/cert.pem"):
-        # dehydrated does not record it. But it creates a folder for each directory, when it first uses that.
-        accounts = [one for one in folder.glob("accounts/*") if one.stat().st_mtime <= issued.stat().st_mtime]
-        if accounts:
-            name = max(accounts, key=lambda one: one.stat().st_mtime).name
-            return base64.urlsafe_b64decode(f"{name}==").decode().strip()
-    return ""
 
 
 def install(settings: Settings, certificate: Certificate) -> None:

@@ -1,0 +1,1 @@
+"""What earlier versions have stored on hosts: one file for each migration."""
