@@ -108,7 +108,7 @@
 
 # Before PostgreSQL, because it holds the logins during a switchover.
 - name: Configure the host proxy on the ops hosts
-  hosts: [identity, registry, jaeger, loki, grafana, autoscaler]
+  hosts: [identity, registry, jaeger, logs, grafana, autoscaler]
   tags: [host_proxy]
   <<: *play
   roles:
@@ -175,7 +175,7 @@
     - role: jaeger
 
 - name: Configure VictoriaLogs
-  hosts: loki
+  hosts: logs
   tags: [platform]
   <<: *play
   roles:
@@ -254,7 +254,7 @@
     - role: podman
 
 - name: Configure the host proxy on the remaining app hosts
-  hosts: [app, "!identity", "!registry", "!jaeger", "!loki", "!grafana", "!autoscaler"]
+  hosts: [app, "!identity", "!registry", "!jaeger", "!logs", "!grafana", "!autoscaler"]
   tags: [host_proxy]
   <<: *play
   roles:

@@ -10,6 +10,9 @@
   any_errors_fatal: true
   tags: [always]
   tasks:
+    - name: Refuse removed names
+      ansible.builtin.import_tasks: tasks/removed_names.yml
+
     - name: Lock the hosts and update the state folder
       freehold.platform.turn:
         hosts: "{{ groups['etcd'] | default([]) | sort }}"

@@ -25,6 +25,9 @@
       {{ dict(names | map('regex_replace', '^__|_budget_mb$', '')
               | zip(query('ansible.builtin.vars', *names) | map('int')) | selectattr(1)) }}
   tasks:
+    - name: Refuse removed names
+      ansible.builtin.import_tasks: tasks/removed_names.yml
+
     - name: Check the variables that all roles share
       freehold.platform.preflight:
         roles: [topology]

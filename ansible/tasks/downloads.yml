@@ -12,8 +12,8 @@
       - {name: Grafana's plugin for logs, group: grafana, file: victoriametrics-logs-datasource-*,
          trace: victoriametrics-logs-datasource}
       - {name: Jaeger, group: jaeger, file: jaeger-*, trace: jaeger.service}
-      - {name: VictoriaLogs, group: loki, file: victoria-logs-*, trace: victorialogs.service}
-      - {name: oauth2-proxy, group: loki, file: oauth2-proxy-*, trace: oauth2-proxy.service}
+      - {name: VictoriaLogs, group: logs, file: victoria-logs-*, trace: victorialogs.service}
+      - {name: oauth2-proxy, group: logs, file: oauth2-proxy-*, trace: oauth2-proxy.service}
     __downloads_missing: >-
       {%- set found = [] -%}
       {%- for one in __downloads_optional

@@ -12,6 +12,7 @@ from freehold.commands import application, project_defaults
 from freehold.commands.parameters import Described, OneOf, SomeOf
 from freehold.errors import UserError, WrongValueError
 lazy from freehold.inventory import inventory_files
+lazy from freehold.upgrade import removed_names
 
 # The headings of `--help`.
 START, OPERATE, MAINTAIN, BACKUPS, DEVELOP = PANELS = ("Start", "Operate", "Maintain", "Backups", "Develop")
@@ -76,6 +77,8 @@ class Command(RichCommand):
             folder = inventory and self.works_on == "project" and paths.inventory(inventory)
             if folder and (found := inventory_files.yaml_error(folder, decrypt="YAML" in str(error))):
                 raise UserError(found) from None
+            if folder and (steps := list(removed_names.plugin_problems(folder))):
+                raise UserError("\n".join(steps)) from None
             raise
 
 

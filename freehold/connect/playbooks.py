@@ -52,9 +52,6 @@ def environment(**changes: str) -> dict[str, str]:
             settings["no_proxy"] = "*"
     if roles := os.environ.get("ANSIBLE_ROLES_PATH"):
         settings["ANSIBLE_ROLES_PATH"] = f"{paths.ROLES}{os.pathsep}{roles}"
-    if project != paths.HOME:
-        # Inventories that were copied from a checkout name their plugin without its collection.
-        settings["ANSIBLE_INVENTORY_PLUGINS"] = str(paths.COLLECTION / "plugins" / "inventory")
     return {**os.environ, **settings, **changes}
 
 

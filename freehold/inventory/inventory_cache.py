@@ -33,7 +33,7 @@ PROGRAM = (
 SETTINGS = re.compile(r"ANSIBLE_(?!VAULT_|CONFIG$)\w+|FREEHOLD_LAB|FREEHOLD_LAYOUT|HOME")
 # A plugin, a script or a lookup whose answer can change while all files stay the same, such as a list of AWS instances.
 ASKS_ELSEWHERE = re.compile(
-    rb"""\A\#!|^plugin:\s*+["']?+(?!(freehold\.platform\.)?(lab_hosts|lab_state|added_hosts)\b)
+    rb"""\A\#!|^plugin:\s*+["']?+(?!freehold\.platform\.(lab_hosts|lab_state|added_hosts)\b)
     |\b(lookup|query|q)\(\s*+(?!["'](ansible\.builtin\.)?(env["']|file',\ topology_state_dir\ ~\ '/images\.json'))""",
     re.MULTILINE | re.VERBOSE,
 )

@@ -15,6 +15,7 @@ from freehold.lab.state import DOCUMENTATION_PREFIX, missing
 from freehold.model.components import ports_in_use
 from freehold.model.services import without_texts
 from freehold.model.volumes import mounts
+from freehold.upgrade import removed_names
 
 
 @dataclass(frozen=True)
@@ -117,6 +118,8 @@ def service(inventory: str, name: str) -> Service:
 
 def _platform(hosts: Variables) -> dict[str, Any]:
     first = next(iter(hosts.values()))
+    if steps := removed_names.problems({group for one in hosts.values() for group in one["group_names"]}):
+        raise InventoryError("\n".join(steps))
     try:
         ports = ports_in_use(first["topology_ports"])
     except ValueError as error:
@@ -130,7 +133,7 @@ def _platform(hosts: Variables) -> dict[str, Any]:
         vip=first["topology_vip"],
         url=first["topology_url"],
         domain=first["topology_domain"],
-        log_hosts=first["topology_loki_hosts"] or [],
+        log_hosts=first["topology_logs_hosts"] or [],
         state_dir=first["topology_state_dir"] and os.path.normpath(first["topology_state_dir"]),
         missing_lab=first["lab_name"] if str(first["address"]).startswith(f"{DOCUMENTATION_PREFIX}.") else "",
     )
@@ -178,7 +181,7 @@ PLATFORM = Part(
     "platform",
     (
         *("address", "zone", "group_names", "lab_name", *ssh.VARIABLES),
-        *("topology_ports", "topology_vip", "topology_url", "topology_domain", "topology_loki_hosts"),
+        *("topology_ports", "topology_vip", "topology_url", "topology_domain", "topology_logs_hosts"),
     ),
     _platform,
 )

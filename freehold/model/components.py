@@ -9,8 +9,6 @@ from typing import Any, NamedTuple
 
 Ports = Mapping[str, int]
 Row = dict[str, Any]
-# The group of the hosts that store logs. The templates also call it `logs`, but that name alone is the user's.
-LOGS = "loki"
 
 
 class Stop(IntEnum):
@@ -81,7 +79,7 @@ COMPONENTS = {
     "edge_dns": Component(("edge",), {}, (Unit("edge-dns.service", Stop.SERVICES),)),
     "edge_bgp": Component(("edge",), {}, (Unit("edge-bgp.service", Stop.FIRST),)),
     "host_proxy": Component(
-        ("app", "identity", "registry", "jaeger", LOGS, "grafana", "autoscaler"),
+        ("app", "identity", "registry", "jaeger", "logs", "grafana", "autoscaler"),
         {
             "host_proxy": 8443,
             "host_proxy_tcp": 8444,
@@ -163,10 +161,14 @@ COMPONENTS = {
         ("jaeger",), {"traces": 4318}, (Unit("jaeger.service", Stop.LAST),), is_optional=True, is_download=True
     ),
     "victorialogs": Component(
-        (LOGS,), {"victorialogs": 9428}, (Unit("victorialogs.service", Stop.LAST),), is_optional=True, is_download=True
+        ("logs",),
+        {"victorialogs": 9428},
+        (Unit("victorialogs.service", Stop.LAST),),
+        is_optional=True,
+        is_download=True,
     ),
     "oauth2_proxy": Component(
-        (LOGS,), {}, (Unit("oauth2-proxy.service", Stop.SERVICES),), is_optional=True, is_download=True
+        ("logs",), {}, (Unit("oauth2-proxy.service", Stop.SERVICES),), is_optional=True, is_download=True
     ),
     "rabbitmq": Component(
         ("rabbitmq",),
@@ -250,7 +252,7 @@ def access(port: Ports, ansible_port: int) -> list[Row]:
         _row("edge", "app", [proxy], "requests to the services"),
         _row("edge app", "identity", [proxy], "login, the public keys of access tokens, encryption"),
         _row("edge", "grafana", [proxy], "dashboards"),
-        _row("edge", LOGS, [proxy], "log search"),
+        _row("edge", "logs", [proxy], "log search"),
         _row("ops", "identity", [7800, 57800], "Keycloak's cluster"),
         _row("data", "etcd", [etcd, port["etcd_peer"]], "etcd's members and Patroni"),
         _row("app ops", "etcd", [etcd], "record of the images and replicas of services"),
@@ -272,7 +274,7 @@ def access(port: Ports, ansible_port: int) -> list[Row]:
         _row("ops", "valkey", [port["valkey_exporter"]], "metrics of Valkey"),
         _row("ops", "prometheus", [port["prometheus"]], "metrics and queries of Prometheus"),
         _row("app", "jaeger", [port["traces"]], "traces of the services"),
-        _row("edge app data ops replica shard broker", LOGS, [port["victorialogs"]], "logs of all hosts"),
+        _row("edge app data ops replica shard broker", "logs", [port["victorialogs"]], "logs of all hosts"),
         _row("ops", "alertmanager", [*alerts], "alerts and Alertmanager's cluster"),
     ]
 

@@ -35,7 +35,5 @@ all:
     alertmanager: {children: {ops: {}}}
     autoscaler: {children: {ops: {}}}
     jaeger: {children: {ops: {}}}
-    logs: &logs {children: {ops: {}}}
-    # Roles know the group `logs` by this name.
-    loki: *logs
+    logs: {children: {ops: {}}}
     grafana: {children: {ops: {}}}

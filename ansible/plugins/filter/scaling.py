@@ -84,8 +84,10 @@ def host_policy_problems(
     known = " and ".join(KNOWN[tier])
     behaviours = (policy["up"], policy["down"])
     found = {
-        "this inventory does not load the hosts that scaling added. Add a file scaled.yml with `plugin: added_hosts` "
-        "next to hosts.yml, as in inventories/example.": "fleet_added" not in groups,
+        "this inventory does not load the hosts that scaling added. Add a file scaled.yml with "
+        "`plugin: freehold.platform.added_hosts` next to hosts.yml, as in inventories/example.": (
+            "fleet_added" not in groups
+        ),
         f"`max` must be at least `min`, {scaling['min']} (it is {scaling['max']}).": policy["max"] < policy["min"],
         f"`min` must be at least {len(declared)} (it is {scaling['min']}), because hosts in the inventory are never "
         f"removed: {', '.join(declared)}.": tier not in ADDED and policy["min"] < len(declared),

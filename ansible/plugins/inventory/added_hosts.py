@@ -19,7 +19,7 @@ options:
   plugin:
     description: The name of this plugin.
     required: true
-    choices: [freehold.platform.added_hosts, added_hosts]
+    choices: [freehold.platform.added_hosts]
   folder:
     description: >-
       The inventory's state folder (C(topology_state_dir)), relative to the folder of this file. The default is the

@@ -21,7 +21,7 @@ options:
   plugin:
     description: The name of this plugin.
     required: true
-    choices: [freehold.platform.lab_hosts, lab_hosts]
+    choices: [freehold.platform.lab_hosts]
   layout:
     description: The layout that these hosts belong to.
     type: str

@@ -28,7 +28,7 @@ options:
   plugin:
     description: The name of this plugin.
     required: true
-    choices: [freehold.platform.lab_state, lab_state]
+    choices: [freehold.platform.lab_state]
   lab:
     description: Name of the state folder. The default is the lab in FREEHOLD_LAB, or that of this project.
     type: str

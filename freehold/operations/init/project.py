@@ -12,7 +12,7 @@ from freehold.errors import WrongValueError
 # The lab, and those from which users make their own.
 INVENTORIES = ("lab", "example", "aws")
 # Settings that name folders of the repository. Ansible finds an installed collection without them.
-FOLDERS = re.compile(r"^(?:roles_path|collections_path|library|module_utils|\w+_plugins) = .*\n", re.MULTILINE)
+FOLDERS = re.compile(r"^(?:roles_path|collections_path) = .*\n", re.MULTILINE)
 NOT_CONTENT = (".git", ".venv", ".DS_Store")
 SHOWN = 3  # names of files in an error
 IGNORED = """\

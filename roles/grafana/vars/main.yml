@@ -73,9 +73,9 @@ __grafana_rules:
     msg: >-
       {{ inventory_hostname }} is in the group grafana, but not in prometheus, whose metrics Grafana shows. Put it into
       both groups or neither.
-  - that: not topology_loki_hosts or inventory_hostname in topology_loki_hosts
+  - that: not topology_logs_hosts or inventory_hostname in topology_logs_hosts
     msg: >-
-      {{ inventory_hostname }} is in the group grafana, but not in loki, whose logs Grafana shows. Put it into both
+      {{ inventory_hostname }} is in the group grafana, but not in logs, whose logs Grafana shows. Put it into both
       groups or neither.
   - that: not topology_jaeger_hosts or inventory_hostname in topology_jaeger_hosts
     msg: >-

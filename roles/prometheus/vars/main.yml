@@ -81,7 +81,7 @@ __prometheus_jobs:
     keep: jaeger_storage_badger_size_bytes_lsm|otelcol_(exporter_.+|receiver_.+|process_(cpu_seconds_total|memory_rss_bytes))
   - name: victorialogs
     groups: []
-    hosts: "{{ topology_loki_hosts }}"
+    hosts: "{{ topology_logs_hosts }}"
     path: /victorialogs
     keep: "vl_({{ __prometheus_victorialogs | join('|') }})|process_(cpu_seconds_total|resident_memory_bytes)"
 __prometheus_victorialogs:

@@ -6,12 +6,12 @@
     files:
       - {src: unit.conf.j2, dest: /etc/systemd/system/syslog-ng.service.d/10-freehold.conf}
   notify: Restart syslog-ng
-  when: topology_loki_hosts | length > 0
+  when: topology_logs_hosts | length > 0
 
 - name: Install syslog-ng
   freehold.platform.packages:
     names: "{{ __syslog_ng_packages }}"
-  when: topology_loki_hosts | length > 0
+  when: topology_logs_hosts | length > 0
 
 - name: Create the user syslog-ng
   ansible.builtin.user:
@@ -20,4 +20,4 @@
     home: "{{ __syslog_ng_data }}"
     create_home: false
     shell: /usr/sbin/nologin
-  when: topology_loki_hosts | length > 0
+  when: topology_logs_hosts | length > 0

@@ -7,8 +7,8 @@
 
 - name: Write the configuration
   ansible.builtin.import_tasks: configure.yml
-  when: topology_loki_hosts | length > 0
+  when: topology_logs_hosts | length > 0
 
 - name: Run the service
   ansible.builtin.import_tasks: service.yml
-  when: topology_loki_hosts | length > 0
+  when: topology_logs_hosts | length > 0

@@ -137,7 +137,7 @@ topology_host_services: >-
      + ([{'name': 'grafana', 'hosts': 'grafana', 'port': 3000,
           'health': '/grafana/api/health', 'health_port': 3000, 'sticky': true,
           'routes': [{'path': '/grafana', 'timeout_ms': 30000}]}] if topology_grafana_hosts else [])
-     + ([{'name': 'logs', 'hosts': 'loki', 'port': 4180, 'health': '/ping', 'health_port': 4180,
+     + ([{'name': 'logs', 'hosts': 'logs', 'port': 4180, 'health': '/ping', 'health_port': 4180,
           'routes': [{'path': '/select/vmui', 'timeout_ms': 35000},
                      {'path': '/select/logsql/', 'timeout_ms': 35000},
                      {'path': '/select/oauth2/', 'timeout_ms': 35000}]}]
@@ -147,12 +147,12 @@ topology_jaeger_hosts: >-
   {{ groups['jaeger'] | default([]) | sort
      if query('ansible.builtin.fileglob', topology_state_dir ~ '/artifacts/jaeger-*') else [] }}
 
-topology_loki_hosts: >-
-  {{ groups['loki'] | default([]) | sort
+topology_logs_hosts: >-
+  {{ groups['logs'] | default([]) | sort
      if query('ansible.builtin.fileglob', topology_state_dir ~ '/artifacts/victoria-logs-*') else [] }}
 
 topology_log_search_hosts: >-
-  {{ topology_loki_hosts if query('ansible.builtin.fileglob', topology_state_dir ~ '/artifacts/oauth2-proxy-*')
+  {{ topology_logs_hosts if query('ansible.builtin.fileglob', topology_state_dir ~ '/artifacts/oauth2-proxy-*')
   and oauth2_proxy_client_secret | default('') and oauth2_proxy_cookie_secret | default('') else [] }}
 
 topology_buckets: "{{ topology_application.topology_buckets | default([]) }}"
@@ -192,7 +192,7 @@ topology_stores:
     takes:
       - {method: POST, path: /v1/traces, units: [host_proxy]}
   - name: victorialogs
-    hosts: "{{ topology_loki_hosts }}"
+    hosts: "{{ topology_logs_hosts }}"
     port: "{{ topology_ports.victorialogs }}"
     health: /health
     health_port: "{{ topology_ports.victorialogs }}"

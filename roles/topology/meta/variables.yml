@@ -342,7 +342,7 @@ argument_specs:
       topology_traces_ratio:
         description: Share of requests that are traced, from 0 to 1. The edge chooses them. Errors are always traced.
         type: float
-      topology_loki_hosts:
+      topology_logs_hosts:
         description: Hosts that store the logs of all hosts. None, if no source provided VictoriaLogs.
         type: list
         elements: str

@@ -11,7 +11,7 @@
     topology_vip: "{{ topology_vip }}"
     topology_grafana_hosts: "{{ topology_grafana_hosts }}"
     topology_jaeger_hosts: "{{ topology_jaeger_hosts }}"
-    topology_loki_hosts: "{{ topology_loki_hosts }}"
+    topology_logs_hosts: "{{ topology_logs_hosts }}"
     topology_log_search_hosts: "{{ topology_log_search_hosts }}"
     topology_storage_hosts: "{{ topology_storage_hosts }}"
     topology_backup_hosts: "{{ topology_backup_hosts }}"

@@ -8,20 +8,16 @@ argument_specs:
       - Runs on the hosts of the inventory group C(logs). Each of them stores all lines, so any one of them is enough.
       - Optional. If no source provides the program (freehold/artifacts.py), this role does nothing, logs stay in the
         journal of each host, and C(freehold status) shows it.
-      - Replaces Loki. An existing Loki gets no new lines and answers queries on loopback until its last line is older
-        than the retention period. Then it is removed with its data.
     options:
       victorialogs_retention_days:
-        description: Number of days for which log lines are kept. C(loki_retention_days) sets it as well.
+        description: Number of days for which log lines are kept.
         type: int
-        default: "{{ loki_retention_days | default(14) }}"
+        default: 14
       victorialogs_retention_mb:
-        description: >-
-          Disk space for logs in MiB. When they take more, the oldest lines are deleted. C(loki_retention_mb) sets it as
-          well.
+        description: Disk space for logs in MiB. When they take more, the oldest lines are deleted.
         type: int
-        default: "{{ loki_retention_mb | default(4096) }}"
+        default: 4096
       victorialogs_memory_mb:
-        description: Memory limit in MiB. C(loki_memory_mb) sets it as well.
+        description: Memory limit in MiB.
         type: int
-        default: "{{ loki_memory_mb | default(512) }}"
+        default: 512

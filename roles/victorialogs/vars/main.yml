@@ -27,7 +27,6 @@ __victorialogs_given: "{{ __victorialogs_source is file }}"
 __victorialogs_home: "/opt/victorialogs-{{ __victorialogs_artifact.version }}"
 __victorialogs_data: /var/lib/victorialogs
 __victorialogs_bound: /usr/local/lib/freehold/victorialogs-bound
-__victorialogs_loki_removal: /usr/local/lib/freehold/loki-removal
 
 __victorialogs_options:
   - "-httpListenAddr=127.0.0.1:{{ topology_ports.victorialogs }}"
@@ -53,10 +52,6 @@ __victorialogs_files:
   - {src: victorialogs.service.j2, dest: /etc/systemd/system/victorialogs.service}
   - {src: victorialogs-bound.service.j2, dest: /etc/systemd/system/victorialogs-bound.service}
   - {src: victorialogs-bound.timer.j2, dest: /etc/systemd/system/victorialogs-bound.timer}
-__victorialogs_retirement_files:
-  - {src: loki-removal.j2, dest: "{{ __victorialogs_loki_removal }}", mode: "0755"}
-  - {src: loki-removal.service.j2, dest: /etc/systemd/system/loki-removal.service}
-  - {src: loki-removal.timer.j2, dest: /etc/systemd/system/loki-removal.timer}
 
 __victorialogs_rules:
   - that: victorialogs_retention_days >= 1 and victorialogs_retention_days <= 3650

@@ -168,10 +168,9 @@ def test_security_groups_let_in_what_the_access_matrix_names_and_nothing_else(ac
     assert [name for name, sources in reached.items() if "0.0.0.0/0" in sources] == ["freehold-aws-edge"]
 
 
-@pytest.mark.parametrize("inventory", ["inventories/aws", "tests/static/inventory/released/inventories/aws"])
-def test_the_inventory_is_accepted_with_the_groups_hosts(account: Account, inventory: str) -> None:
-    """Also as the first release had it, for the hosts of the file and for those of the group."""
-    assert account.play("ansible/validate.yml", inventory, **variables(account.folder)) == set()
+def test_the_inventory_is_accepted_with_the_groups_hosts(account: Account) -> None:
+    """For the hosts of the file and for those of the group."""
+    assert account.play("ansible/validate.yml", "inventories/aws", **variables(account.folder)) == set()
 
 
 def test_users_have_one_address_which_edge_hosts_may_lead_to_themselves_and_no_other(account: Account) -> None:

@@ -24,7 +24,6 @@ from freehold.operations.init.project import create
 from freehold.state import specs
 from tests.integration.package.conftest import Installed
 
-RELEASED = paths.HOME / "tests/static/inventory/released/inventories/example"
 # Modules that need no requirement: the package's own, those of the clone's commands, and one that hosts have.
 PROVIDED = {*sys.stdlib_module_names, "ansible_collections", "dashboards", "freehold", "psycopg2", "tests"}
 PLATFORM = "ansible_collections/freehold/platform"
@@ -166,14 +165,14 @@ def test_commands_outside_a_project_say_how_to_create_one(installed: Installed) 
     assert "--inventory" in installed.run("freehold", "status", "--help", cwd=installed.folder).stdout
 
 
-def test_copied_inventories_may_name_their_plugin_without_its_collection(installed: Installed, shop: Path) -> None:
-    """As those of the first release do. The plugin adds the hosts that scaling recorded."""
-    shutil.copytree(RELEASED, shop / "inventories/released")
-    state = shop / ".state/released"
+def test_a_copied_inventory_has_the_hosts_that_scaling_recorded(installed: Installed, shop: Path) -> None:
+    """Ansible finds its plugin in the installed collection."""
+    shutil.copytree(shop / "inventories/example", shop / "inventories/copied")
+    state = shop / ".state/copied"
     state.mkdir(parents=True)
     host = {"name": "app9", "zone": "a", "address": "198.51.100.70", "state": "present"}
     (state / "hosts.json").write_text(json.dumps({"app": [host]}), encoding="utf-8")
-    script = "from freehold.connect.playbooks import variables; print(variables('released', 'app9', 'address'))"
+    script = "from freehold.connect.playbooks import variables; print(variables('copied', 'app9', 'address'))"
     done = installed.run("python", "-c", script, cwd=shop)
     assert done.stdout == "{'app9': {'address': '198.51.100.70'}}\n", done.stderr
 

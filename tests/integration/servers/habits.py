@@ -26,7 +26,7 @@ def change(inventory: Path, addresses: list[str]) -> None:
     if len(addresses) > 1:
         text = re.sub(r"\bnode2\b", addresses[1], text)
     # With several servers, the names are also those of the log stores.
-    optional = ["autoscaler", "grafana", "jaeger", *(["logs", "loki"] if len(addresses) == 1 else [])]
+    optional = ["autoscaler", "grafana", "jaeger", *(["logs"] if len(addresses) == 1 else [])]
     text, count = re.subn(rf"^ +({'|'.join(optional)}): .*\n", "", text, flags=re.MULTILINE)
     assert count == len(optional), text
     hosts.write_text(text)

@@ -138,7 +138,7 @@ def write_inventory(folder: Path, lab: Lab, port: int) -> Path:
     """Return Vagrant's inventory with another way to the one machine that there is, and a state folder of its own."""
     inventory = folder / "inventory"
     shutil.copytree(ROOT / "inventories/vagrant", inventory)
-    (inventory / "state.yml").write_text(yaml.safe_dump({"plugin": "lab_state", "lab": lab.name}))
+    (inventory / "state.yml").write_text(yaml.safe_dump({"plugin": "freehold.platform.lab_state", "lab": lab.name}))
     own = {
         "ansible_host": "127.0.0.1",
         "ansible_port": port,

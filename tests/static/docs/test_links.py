@@ -14,7 +14,6 @@ LINK = re.compile(r"\]\(([^)\s]+)\)")
 # In code: messages and comments send people to pages.
 NAMED = re.compile(r"\b(?:app/)?docs/[\w/-]+\.md\b")
 # Files as users copied them, which name the pages of that time.
-RELEASED = "tests/static/inventory/released/"
 
 
 def anchors(page: Path) -> set[str]:
@@ -45,7 +44,7 @@ def test_pages_that_are_named_exist() -> None:
     missing = {}
     for name in tracked():
         file = ROOT / name
-        if file.suffix in (".md", ".png", ".svg") or file.is_symlink() or name.startswith(RELEASED):
+        if file.suffix in (".md", ".png", ".svg") or file.is_symlink():
             continue
         gone = [page for page in NAMED.findall(file.read_text(encoding="utf-8")) if not (ROOT / page).exists()]
         if gone:

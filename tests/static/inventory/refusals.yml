@@ -28,9 +28,9 @@ base:
   - facts: {distribution_major_version: "12", distribution_version: "12.11"}
     says: [data1 runs Debian 12.11]
   - facts: {architecture: aarch64}
-    vars: {group_names: [grafana, identity, jaeger, loki, ops]}
+    vars: {group_names: [grafana, identity, jaeger, logs, ops]}
     change: {needs: {encryption: {}}}
-    says: [topology_architecture of data1 must be aarch64, "these groups: grafana, jaeger, loki, identity"]
+    says: [topology_architecture of data1 must be aarch64, "these groups: grafana, jaeger, logs, identity"]
   - facts: {architecture: riscv64}
     vars: {group_names: [jaeger, ops], topology_architecture: riscv64}
     says: ["data1 is riscv64, but the programs of these groups need x86_64 or aarch64: jaeger"]
@@ -458,15 +458,14 @@ jaeger:
     says: [jaeger_memory_mb must be between 384 and memory_mb of ops1, (it is 100)]
   - vars: {jaeger_memory_mb: 100000}
     says: [jaeger_memory_mb must be between 384 and memory_mb of ops1, (it is 100000)]
-# Variables of inventories from the time of Loki have their effect.
 victorialogs:
-  - vars: {loki_retention_days: 0}
+  - vars: {victorialogs_retention_days: 0}
     says: [victorialogs_retention_days must be between 1 and 3650 (it is 0)]
-  - vars: {loki_retention_mb: 32}
+  - vars: {victorialogs_retention_mb: 32}
     says: [victorialogs_retention_mb must be at least 64 (it is 32)]
   - vars: {victorialogs_memory_mb: 100}
     says: [victorialogs_memory_mb must be between 128 and, (it is 100)]
-  - vars: {loki_memory_mb: 100000}
+  - vars: {victorialogs_memory_mb: 100000}
     says: [victorialogs_memory_mb must be between 128 and, (it is 100000)]
 oauth2_proxy:
   - vars: {oauth2_proxy_session_minutes: 0}
@@ -476,8 +475,8 @@ grafana:
     says: [grafana_dashboard_files must have absolute paths of files, /nowhere/shop]
   - vars: {__grafana_given: true, grafana_secret_key: ""}
     says: [grafana_secret_key, must not be empty, freehold up, vault.yml]
-  - vars: {topology_loki_hosts: [ops2]}
-    says: ["ops1 is in the group grafana, but not in loki"]
+  - vars: {topology_logs_hosts: [ops2]}
+    says: ["ops1 is in the group grafana, but not in logs"]
   - vars: {topology_jaeger_hosts: [ops2]}
     says: ["ops1 is in the group grafana, but not in jaeger"]
   - vars: {grafana_memory_mb: 100}

@@ -37,13 +37,13 @@ def converge(folder: Path, downloads: list[str], on_hosts: list[str], *groups: s
 def test_the_run_is_refused_and_names_what_is_missing(tmp_path: Path) -> None:
     plugin = "victoriametrics-logs-datasource-0.1/victoriametrics-logs-datasource/plugin.json"
     on_hosts = ["grafana.service", plugin, "jaeger.service", "victorialogs.service"]
-    said = converge(tmp_path, ["grafana_1.tar.gz", "jaeger-1"], on_hosts, "grafana", "jaeger", "loki")
+    said = converge(tmp_path, ["grafana_1.tar.gz", "jaeger-1"], on_hosts, "grafana", "jaeger", "logs")
     assert said.startswith("The hosts run Grafana's plugin for logs, VictoriaLogs, which this controller has not")
-    assert said.endswith("leave these groups of the inventory empty: grafana, loki.")
+    assert said.endswith("leave these groups of the inventory empty: grafana, logs.")
 
 
 @pytest.mark.parametrize(
-    ("on_hosts", "groups"), [("sshd.service", ["grafana", "jaeger", "loki"]), ("grafana.service", [])]
+    ("on_hosts", "groups"), [("sshd.service", ["grafana", "jaeger", "logs"]), ("grafana.service", [])]
 )
 def test_a_program_that_was_never_installed_or_is_not_wanted_may_be_missing(
     tmp_path: Path, on_hosts: str, groups: list[str]

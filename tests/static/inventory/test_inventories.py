@@ -101,7 +101,7 @@ def test_hosts_of_all_kinds_are_accepted(inventory: Inventory) -> None:
 
 def test_optional_parts_can_be_left_out(inventory: Inventory) -> None:
     """Their groups need not exist."""
-    for group in ("autoscaler", "grafana", "jaeger", "logs", "loki", "rabbitmq", "valkey"):
+    for group in ("autoscaler", "grafana", "jaeger", "logs", "rabbitmq", "valkey"):
         del inventory.hosts[group]
     inventory.everywhere["services"] = "{{ topology_order_services | map('combine', {'egress': ['postgres']}) }}"
     assert inventory.judge("--limit", "app1,data1,edge1,ops1") == (0, "")

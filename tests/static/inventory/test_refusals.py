@@ -60,7 +60,7 @@ def answers(tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
         host = next((host for host, roles in HOSTS.items() if role in roles), "data1")
         checks.setdefault(host, []).extend(_check(f"{role} {number}", role, case) for number, case in enumerate(cases))
     task = {
-        "preflight": {
+        "freehold.platform.preflight": {
             "roles": ["{{ checks[inventory_hostname][item].role }}"],
             "variables": "{{ checks[inventory_hostname][item].variables }}",
         },

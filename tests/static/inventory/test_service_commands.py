@@ -68,7 +68,7 @@ def test_the_status_of_a_service_has_each_need(
 
 def test_logs_work_with_the_ports_of_the_first_release(inventory: Inventory, monkeypatch: pytest.MonkeyPatch) -> None:
     """An inventory that has copied `topology_ports` from there has no port for VictoriaLogs."""
-    inventory.everywhere |= {"topology_ports": {"etcd_client": 2379}, "topology_loki_hosts": []}
+    inventory.everywhere |= {"topology_ports": {"etcd_client": 2379}, "topology_logs_hosts": []}
     answer = subprocess.CompletedProcess([], 0, json.dumps({"now": 9, "lines": [[1, "blog: hello"]]}))
     monkeypatch.setattr(ssh, "ask", lambda *_, **__: answer)
     found = logs.find(written(inventory), logs.Wanted("blog", "app1", "1d", "", 10))

@@ -17,8 +17,8 @@ from tests import ROOT
 # What these files said at first, as copies that users made then still do; `example` always followed its folder's name.
 OLD = {
     "aws": ("group_vars/all/main.yml", 'topology_state_dir: "{{ inventory_dir }}/../../.state/aws"\n'),
-    "lab": ("state.yml", "plugin: lab_state\n"),
-    "vagrant": ("state.yml", "plugin: lab_state\nlab: vagrant\n"),
+    "lab": ("state.yml", "plugin: freehold.platform.lab_state\n"),
+    "vagrant": ("state.yml", "plugin: freehold.platform.lab_state\nlab: vagrant\n"),
 }
 NAMES = sorted(path.name for path in (ROOT / "inventories").iterdir())
 # Prints the variable of each inventory that is named, as a play on it would see it.

@@ -184,7 +184,7 @@ def rendered(tmp_path_factory: pytest.TempPathFactory) -> dict[str, dict[str, st
     given = {"variants": variants, "wrong": WRONG, "memory_mb": 10**6, "service_secrets": stored}
     (folder / "variants.yml").write_text(secrets.as_yaml(given), "utf-8")
     plays = [play for name, entries in variants.items() for play in _plays(name, folder, [e["name"] for e in entries])]
-    check = {"preflight": {"roles": ["service"], "variables": {"services": ["{{ wrong }}"]}}}
+    check = {"freehold.platform.preflight": {"roles": ["service"], "variables": {"services": ["{{ wrong }}"]}}}
     plays.append({"hosts": "app2", "gather_facts": False, "tasks": [check]})
     (folder / "play.yml").write_text(yaml.safe_dump(plays), "utf-8")
     _, failures = run_playbook(str(folder / "play.yml"), inventory.write(), "-e", f"@{folder}/variants.yml")

@@ -7,7 +7,6 @@ from tests import ROOT
 
 HERE = Path(__file__).resolve().parent
 SHIPPED, OWN = ROOT / "inventories", HERE / "inventories"
-RELEASED = ROOT / "tests/static/inventory/released/inventories"
 
 
 @dataclass(frozen=True)
@@ -28,10 +27,6 @@ CASES = {
     "vagrant": Case(SHIPPED / "vagrant", "lab-nine"),
     "aws": Case(SHIPPED / "aws", "lab-nine"),
     "aws-three": Case(SHIPPED / "aws-three", "example"),
-    "released-lab": Case(RELEASED / "lab", "lab-nine"),
-    "released-example": Case(RELEASED / "example", "released-lab"),
-    "released-vagrant": Case(RELEASED / "vagrant", "released-lab"),
-    "released-aws": Case(RELEASED / "aws", "released-lab"),
     "everything": Case(OWN / "everything", "lab-three"),
     "no-vip": Case(OWN / "no-vip", "lab-one", has_downloads=False),
 }

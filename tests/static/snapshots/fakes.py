@@ -14,16 +14,14 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from freehold import artifacts
 from freehold.state import specs
 from tests import ROOT
-from tests.static.snapshots.cases import RELEASED, Case
+from tests.static.snapshots.cases import Case
 
 SECRETS, ARTIFACTS = specs.secrets(), artifacts.described().values()
-# The first release did not have them.
-LATER_SECRETS = ("backup_passphrase", "needs_secret", "openbao_secret", "swift_secret", "topology_compose_key")
 # The tests of refusals cover `preflight`. The others do not depend on what the inventory says.
 LEFT_OUT = ("preflight", "turn")
 # Tasks that use these lookups give another result each time.
 RANDOM = ("freehold.platform.controller_state",)
-# What a task registers. With `rc`, an ops host still has Loki.
+# What a task registers.
 UNCHANGED = {"changed": False, "changed_files": [], "results": [], "rc": 0}
 AUTHORITY = "-----BEGIN CERTIFICATE-----\nthe platform's CA\n-----END CERTIFICATE-----\n"
 KEY = Ed25519PrivateKey.generate().private_bytes(Encoding.PEM, PrivateFormat.OpenSSH, NoEncryption()).decode()
@@ -47,8 +45,7 @@ def project(case: Case, folder: Path) -> Path:
         file.unlink()
         groups = {"app": {"hosts": AWS_HOSTS}, "fleet_added": {"hosts": dict.fromkeys(AWS_HOSTS)}}
         (inventory / "app.yml").write_text(yaml.safe_dump(groups), "utf-8")
-    later = LATER_SECRETS if case.inventory.is_relative_to(RELEASED) else ()
-    secrets = {one: f"fake-{one}".ljust(32, "-") for one in SECRETS if one not in later}
+    secrets = {one: f"fake-{one}".ljust(32, "-") for one in SECRETS}
     more = {"topology_service_images": {"orders": _image("orders")}, "fake_private_key": KEY}
     files = {
         inventory / "group_vars/all/vault.yml": yaml.safe_dump(secrets | more),

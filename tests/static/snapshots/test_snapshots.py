@@ -16,7 +16,7 @@ import pytest
 from tests import ROOT
 from tests.static.inventory.conftest import run_playbook
 from tests.static.snapshots import fakes, layout
-from tests.static.snapshots.cases import CASES, HERE, OWN, RELEASED, SHIPPED
+from tests.static.snapshots.cases import CASES, HERE, OWN, SHIPPED
 
 EXPECTED = HERE / "expected"
 UPDATE = "FREEHOLD_UPDATE_SNAPSHOTS"
@@ -81,7 +81,7 @@ def test_each_template_is_rendered(result):
 
 
 def test_each_inventory_has_a_case_and_each_snapshot_too():
-    assert {*SHIPPED.iterdir(), *RELEASED.iterdir()} <= {case.inventory for case in CASES.values()}
+    assert set(SHIPPED.iterdir()) <= {case.inventory for case in CASES.values()}
     assert {path.stem for path in EXPECTED.iterdir()} == set(CASES)
 
 

@@ -50,7 +50,7 @@ def test_the_lab_s_hosts_work_a_few_at_a_time(tmp_path: Path, provider: str, at_
     assert together == at_once
 
 
-@pytest.mark.parametrize("strategy", ["freehold", "linear", "free"])
+@pytest.mark.parametrize("strategy", ["freehold.platform.freehold", "linear", "free"])
 def test_hosts_create_files_with_the_usual_modes(tmp_path: Path, strategy: str) -> None:
     """Also where a hardened host's umask would close them to the users that services run as."""
     made = tmp_path / "made"
@@ -59,8 +59,8 @@ def test_hosts_create_files_with_the_usual_modes(tmp_path: Path, strategy: str) 
         {"ansible.builtin.file": {"path": f"{made}/by/module", "state": "directory"}},
         {"ansible.builtin.command": {"cmd": f"mkdir {made}/command", "creates": f"{made}/command"}},
         {"ansible.builtin.script": {"cmd": str(tmp_path / "script")}},
-        {"config_files": {"files": [{"dest": f"{made}/by/us/file", "content": "x", **user}]}},
-        {"config_files": {"directories": [{"path": f"{made}/in/folders", **user}]}},
+        {"freehold.platform.config_files": {"files": [{"dest": f"{made}/by/us/file", "content": "x", **user}]}},
+        {"freehold.platform.config_files": {"directories": [{"path": f"{made}/in/folders", **user}]}},
     ]
     (tmp_path / "script").write_text(f"#!/bin/sh\nmkdir {made}/script\n", encoding="utf-8")
     play = {"hosts": "all", "gather_facts": False, "connection": "local", "tasks": tasks}

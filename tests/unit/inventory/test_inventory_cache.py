@@ -96,7 +96,7 @@ def test_only_variables_of_the_environment_that_can_matter_count(
         ("#!/bin/sh", True),
         ("a: \"{{ lookup('pipe', 'terraform output') }}\"", True),
         ("a: \"{{ query('ansible.builtin.file', '/etc/address') }}\"", True),
-        ("plugin: 'added_hosts'", False),
+        ("plugin: 'freehold.platform.added_hosts'", False),
         ("a: \"{{ lookup( 'ansible.builtin.env', 'USER') }}\"", False),
     ],
 )

@@ -27,12 +27,12 @@ def test_runners_reach_only_ssh_and_no_network_stands_twice() -> None:
     assert aws.security_rules(access, "app", {}, [], "x", logins=[runner]) == [ssh | {"cidr_ip": [runner]}]
 
 
-SHARED = {tier: ["node1"] for tier in ("edge", "data", "ops", "postgres", "loki")} | {"app": ["node1", "app-1"]}
+SHARED = {tier: ["node1"] for tier in ("edge", "data", "ops", "postgres", "logs")} | {"app": ["node1", "app-1"]}
 
 
 def test_a_host_of_several_tiers_opens_no_port_on_other_app_hosts() -> None:
     """Each row is in one of its groups."""
-    ports = {"edge": 443, "app": 8443, "postgres": 6432, "loki": 9428}
+    ports = {"edge": 443, "app": 8443, "postgres": 6432, "logs": 9428}
     access = [{"from": ["any"], "to": to, "ports": [port]} for to, port in ports.items()]
     opened = {
         tier: [port for rule in aws.security_rules(access, tier, SHARED, [], "x") for port in rule["ports"]]

@@ -35,7 +35,12 @@ def run(folder: Path, *options: str, fails: str = "", second: str = "new", keeps
         {"dest": f"{folder}/first", "content": "new", **USER},
         {"dest": f"{folder}/second", "content": second, "validate": "grep -v wrong %s", **USER},
     ]
-    write = {"config_files": {"files": files}, "register": "written", "notify": "Schedule", "tags": ["own"]}
+    write = {
+        "freehold.platform.config_files": {"files": files},
+        "register": "written",
+        "notify": "Schedule",
+        "tags": ["own"],
+    }
     schedule = {"name": "Schedule", "group_by": {"key": "roll"}, "failed_when": fails == "handler"}
     restart = {"debug": {"msg": "<<{{ written.changed_files | map('basename') | join(' ') }}>>"}}
     notes = {"run": uuid.uuid4().hex, "folder": f"{folder}/notes"} if keeps_notes else {}
@@ -43,7 +48,7 @@ def run(folder: Path, *options: str, fails: str = "", second: str = "new", keeps
     plays = [
         {**common, "name": "Configure", "tasks": [{"name": "Write", **write}], "handlers": [schedule]},
         {**common, "name": "Restart", "hosts": "roll", "tasks": [{**restart, "failed_when": fails == "restart"}]},
-        {**common, "name": "Later", "tasks": [{"config_files": {}, "failed_when": fails == "later"}]},
+        {**common, "name": "Later", "tasks": [{"freehold.platform.config_files": {}, "failed_when": fails == "later"}]},
     ]
     return play(folder, plays, *options, fails=fails).partition("<<")[2].partition(">>")[0].split()
 
@@ -72,7 +77,8 @@ def test_no_notes_after_the_end_of_site_yml(tmp_path: Path) -> None:
     end = yaml.safe_load((HOME / "ansible/site.yml").read_text(encoding="utf-8"))[-2]["tasks"]
     begin = {"set_fact": {"__site_notes": {"run": "1", "folder": f"{tmp_path}/notes"}}}
     before, after = (
-        {"config_files": {"files": [{"dest": str(tmp_path / name), "content": "new", **USER}]}} for name in "ab"
+        {"freehold.platform.config_files": {"files": [{"dest": str(tmp_path / name), "content": "new", **USER}]}}
+        for name in "ab"
     )
     parts = {"Begin": [begin, before], "End": end, "Follow": [after]}
     play(tmp_path, [{**LOCAL, "name": name, "tasks": tasks} for name, tasks in parts.items()])

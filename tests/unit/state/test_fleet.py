@@ -494,24 +494,25 @@ def test_of_two_playbooks_that_change_hosts_one_waits_and_says_for_whom(lab: Lab
 def servers(tmp_path: Path) -> Path:
     """Return an inventory of servers that exist, two of which wait."""
     folder = tmp_path / "inventories" / "servers"
-    shutil.copytree(ROOT / "tests/static/inventory/released/inventories/example", folder)
+    shutil.copytree(ROOT / "inventories/example", folder)
     hosts = yaml.safe_load((folder / "hosts.yml").read_text(encoding="utf-8"))
     waiting = {
         name: {"zone": zone, "address": f"198.51.100.{number}", "memory_mb": 4096, "cpus": 2}
         for name, zone, number in (("spare1", "a", 70), ("spare2", "c", 71))
     }
+    hosts["all"]["children"]["node"]["hosts"]["node3"]["zone"] = "a"
     hosts["all"]["children"]["standby"] = {"hosts": waiting}
     (folder / "hosts.yml").write_text(yaml.safe_dump(hosts), encoding="utf-8")
     return folder
 
 
 def scale_servers(servers: Path, **asked: object) -> tuple[str, Fleet]:
-    """Ask for three app hosts, or for something else, of whom none is reached; return what was said, and the record."""
+    """Ask for four app hosts, or for something else, of whom none is reached; return what was said, and the record."""
     state = servers.parents[1] / ".state" / "servers"
     state.mkdir(parents=True)
     given = servers.parents[1] / "given.json"
     nowhere = {"ansible_host": "127.0.0.1", "ansible_port": 1}
-    given.write_text(json.dumps({**variables(state), **nowhere, **(asked or {"app_hosts": 3})}), encoding="utf-8")
+    given.write_text(json.dumps({**variables(state), **nowhere, **(asked or {"app_hosts": 4})}), encoding="utf-8")
     _, failures = run_playbook("ansible/scale.yml", servers, "-e", f"@{given}")
     return str(failures), Fleet(state)
 
@@ -523,7 +524,7 @@ def test_of_servers_that_exist_one_that_waits_is_taken_in(servers: Path) -> None
     command = ["ansible-inventory", "-i", str(servers), "--list"]
     env = playbooks.environment()
     told = json.loads(subprocess.run(command, capture_output=True, check=True, env=env, cwd=ROOT).stdout)
-    assert told["app"]["hosts"] == ["app1", "app2", "spare2"]
+    assert told["app"] == {"children": ["node"], "hosts": ["spare2"]}
     assert told["fleet_arriving"]["hosts"] == ["spare2"]
 
 
@@ -558,7 +559,9 @@ def test_an_inventory_that_reads_no_added_hosts_is_refused(servers: Path) -> Non
 
 def test_an_inventory_that_reads_another_record_is_told_so(servers: Path) -> None:
     """The two places stand in different files."""
-    (servers / "scaled.yml").write_text("plugin: added_hosts\nfolder: ../elsewhere\n", encoding="utf-8")
+    (servers / "scaled.yml").write_text(
+        "plugin: freehold.platform.added_hosts\nfolder: ../elsewhere\n", encoding="utf-8"
+    )
     said, _ = scale_servers(servers)
     assert "Set `folder` in its scaled.yml to the folder of topology_state_dir" in said
 

@@ -118,7 +118,7 @@
       register: syslog_ng_waiting
       failed_when: >-
         syslog_ng_waiting.stdout_lines | map('split') | map('first') | map('int')
-        | select('gt', 10) | select('lt', 250) | length != topology_loki_hosts | length
+        | select('gt', 10) | select('lt', 250) | length != topology_logs_hosts | length
 
     - name: Start VictoriaLogs again
       ansible.builtin.systemd_service:
@@ -159,9 +159,9 @@
       changed_when: false
       register: syslog_ng_told
       failed_when: >-
-        syslog_ng_told.stdout_lines | select('search', 'result="dropped"} 0$') | length != topology_loki_hosts | length
+        syslog_ng_told.stdout_lines | select('search', 'result="dropped"} 0$') | length != topology_logs_hosts | length
         or syslog_ng_told.stdout_lines | select('search', '^syslogng_disk_queue_disk_usage_bytes{.*} [0-9]+$') | length
-        != topology_loki_hosts | length
+        != topology_logs_hosts | length
         or syslog_ng_told.stdout | regex_search('syslogng_disk_queue_capacity_bytes{.*} ([0-9]+)', '\\1') | first | int
         < 512000000
 

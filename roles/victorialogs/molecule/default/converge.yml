@@ -6,4 +6,4 @@
   roles:
     - role: victorialogs
       vars:
-        loki_retention_mb: 64
+        victorialogs_retention_mb: 64

@@ -26,20 +26,6 @@
           ]
           data = "\n".join(map(json.dumps, lines)).encode()
           urllib.request.urlopen(urllib.request.Request("http://127.0.0.1:9428/insert/jsonline", data, headers)).close()
-    loki_traces:
-      - /etc/loki
-      - /etc/systemd/system/loki.service
-      - /etc/systemd/system/loki-bound.service
-      - /etc/systemd/system/loki-bound.timer
-      - /etc/systemd/system/loki-removal.service
-      - /etc/systemd/system/loki-removal.timer
-      - /etc/systemd/system/multi-user.target.wants/loki.service
-      - /etc/systemd/system/timers.target.wants/loki-bound.timer
-      - /etc/systemd/system/timers.target.wants/loki-removal.timer
-      - /opt/loki-3.7.8
-      - /usr/local/lib/freehold/loki-bound
-      - /usr/local/lib/freehold/loki-removal
-      - /var/lib/loki
   module_defaults:
     ansible.builtin.uri:
       ca_path: "{{ topology_ca_file }}"
@@ -155,38 +141,3 @@
       until: space.stdout.split()[0] | int <= 64
       retries: 60
       delay: 1
-
-    - name: Try to remove Loki before its retention period is over
-      ansible.builtin.systemd_service:
-        name: loki-removal
-        state: started
-
-    - name: Check that Loki still answers
-      ansible.builtin.uri:
-        url: http://127.0.0.1:3100/ready
-
-    - name: Let the retention period pass
-      ansible.builtin.copy:
-        content: "{{ '%Y-%m-%d' | strftime(second | int - 15 * day) }}\n"
-        dest: /etc/loki/replaced-on
-        mode: "0644"
-
-    - name: Run the removal of Loki
-      ansible.builtin.systemd_service:
-        name: loki-removal
-        state: started
-
-    - name: Check that nothing is left of Loki
-      ansible.builtin.shell: |
-        ls --directory {{ loki_traces | join(' ') }} 2> /dev/null
-        systemctl list-units --all --no-legend 'loki*'
-        getent passwd loki
-      changed_when: false
-      register: left
-      failed_when: left.stdout != ''
-
-    - name: Check that VictoriaLogs still has its lines
-      ansible.builtin.uri:
-        url: "{{ door }}/{{ stored }}"
-      register: kept
-      failed_when: kept.content != bounded.content

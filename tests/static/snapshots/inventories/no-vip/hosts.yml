@@ -28,7 +28,5 @@ all:
     alertmanager: {children: {node: {}}}
     autoscaler: {children: {node: {}}}
     jaeger: {children: {node: {}}}
-    # With `loki`, the group `logs` is the inventory's own.
-    loki: {children: {node: {}}}
-    logs: {children: {dashboards: {}}}
+    logs: {children: {node: {}}}
     grafana: {children: {node: {}, dashboards: {}}}

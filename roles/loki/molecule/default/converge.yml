@@ -1,7 +1,0 @@
----
-- name: Converge
-  hosts: ops1
-  become: true
-  gather_facts: false
-  roles:
-    - role: loki

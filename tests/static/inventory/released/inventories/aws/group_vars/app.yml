@@ -1,3 +1,0 @@
----
-memory_mb: 4096
-cpus: 2
