@@ -1,4 +1,4 @@
-"""Runs the commands behind the Makefile as people do."""
+"""Runs the commands of `freehold` as people do."""
 
 import os
 import subprocess
@@ -15,7 +15,7 @@ def line(*words: str) -> list[str]:
 
 
 def freehold(*words: str, stdin: str = "", seconds: float = PATIENCE_SECONDS) -> str:
-    """Return what a command of the Makefile printed; it must succeed."""
+    """Return what a command printed; it must succeed."""
     command = line(*words)
     done = subprocess.run(command, input=stdin, capture_output=True, text=True, check=False, cwd=ROOT, timeout=seconds)
     assert done.returncode == 0, done.stdout + done.stderr
