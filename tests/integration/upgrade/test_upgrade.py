@@ -4,7 +4,7 @@ import os
 import shlex
 import subprocess
 from collections.abc import Iterator
-from contextlib import nullcontext
+from contextlib import AbstractContextManager, nullcontext
 
 import httpx
 import pytest
@@ -89,7 +89,8 @@ def test_an_upgrade_loses_nothing_and_fails_no_request(site: Site) -> None:
         before = stored(site, client)
         load = Load(site, SKUS, rate=RATE, name="upgrade", mixed=True)
         # On a slow machine the upgrade takes longer than an unused session lasts.
-        with nullcontext([]) if IS_INTERRUPTED else logging_in(site, user, pause=2, in_use=client) as subjects:
+        logins: AbstractContextManager[list[str]] = logging_in(site, user, pause=2, in_use=client)
+        with nullcontext([]) if IS_INTERRUPTED else logins as subjects:
             load.during(up)
         me = client.get("/v1/me")
         if me.is_success:  # a lost session fails the test below, after the checks of the data
