@@ -58,7 +58,7 @@ def test_hosts_are_not_scaled_without_a_program_that_runs(tmp_path: Path, downlo
         file.parent.mkdir(exist_ok=True)
         file.touch()
     first = yaml.safe_load((ROOT / "ansible/internal/scale_hosts_start.yml").read_text(encoding="utf-8"))[0]
-    assert [task.get("ansible.builtin.import_tasks") for task in first["tasks"]] == ["tasks/downloads.yml"]
+    assert [task.get("ansible.builtin.import_tasks") for task in first["tasks"]] == ["../tasks/downloads.yml"]
     first["tasks"][0]["ansible.builtin.import_tasks"] = str(TASKS)
     (tmp_path / "play.yml").write_text(json.dumps([first | {"become": False, "strategy": "linear", "roles": []}]))
     (tmp_path / "hosts").write_text("[grafana]\nops1\n")

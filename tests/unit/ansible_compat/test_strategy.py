@@ -66,9 +66,8 @@ def test_hosts_create_files_with_the_usual_modes(tmp_path: Path, strategy: str) 
     play = {"hosts": "all", "gather_facts": False, "connection": "local", "tasks": tasks}
     (tmp_path / "play.yml").write_text(yaml.safe_dump([play]), encoding="utf-8")
     # With one of ours before it, as Ansible finds its shell plugin in the folder of a playbook.
-    ours = ["-e", '{"asked_hosts": "localhost", "asked_names": []}', "ansible/internal/variables.yml"]
     done = subprocess.run(
-        ["ansible-playbook", "-i", "localhost,", *ours, str(tmp_path / "play.yml")],
+        ["ansible-playbook", "-i", "localhost,", "ansible/history.yml", str(tmp_path / "play.yml")],
         capture_output=True,
         text=True,
         check=False,
