@@ -91,22 +91,6 @@
       ansible.builtin.group_by:
         key: "{{ 'deploy_targets' if inventory_hostname in __deploy_hosts else 'deploy_others' }}"
 
-    - name: Find the canary host
-      ansible.builtin.group_by:
-        key: deploy_canary
-      when: canary | default(false) | bool and inventory_hostname == __deploy_hosts | first
-
-    # The canary host can be one of them.
-    - name: Find the edge hosts that send it requests
-      ansible.builtin.group_by:
-        key: deploy_canary_edges
-      when: canary | default(false) | bool and inventory_hostname in groups['edge']
-
-    - name: Remember the services that the canary host tries
-      ansible.builtin.set_fact:
-        __deploy_tried: "{{ __deploy_webs | map(attribute='name') }}"
-      when: canary | default(false) | bool
-
 - name: Push the image to every registry
   hosts: registry
   strategy: freehold.platform.freehold
@@ -159,106 +143,6 @@
         __deploy_named: "{{ topology_services | selectattr('name', 'in', service | split(',')) }}"
       when: (__deploy_named | selectattr('pre_deploy') + __deploy_named | selectattr('is_job', 'defined')) | length > 0
 
-- name: Take the canary host out of the load balancers
-  hosts: deploy_canary_edges
-  <<: *play
-  tasks:
-    - name: Send all requests to the other hosts
-      ansible.builtin.include_role:
-        name: haproxy
-        tasks_from: canary.yml
-      vars:
-        __haproxy_canary_of: "{{ __deploy_tried }}"
-        __haproxy_canary_host: "{{ groups['deploy_canary'] | first }}"
-        __haproxy_canary_shares: [0]
-
-- name: Deploy the image to the canary host
-  hosts: deploy_canary
-  <<: *play
-  tasks:
-    - name: Deploy to this host
-      vars:
-        __service_deployed: "{{ __deploy_tried }}"
-      block:
-        - name: Replace the image
-          ansible.builtin.include_role:
-            name: service
-            tasks_from: deploy.yml
-          vars:
-            __service_images: >-
-              {{ __service_recorded.images | combine(dict(__service_deployed | product([__deploy_image]))) }}
-      rescue:
-        - name: Remember why the image does not run
-          ansible.builtin.set_fact:
-            __deploy_refused: "{{ ansible_failed_result.msg | default(ansible_failed_result) }}"
-
-- name: Send the canary host a growing share of the requests
-  hosts: deploy_canary_edges
-  <<: *play
-  tasks:
-    - name: Compare the canary host with the others
-      when: not ansible_check_mode and hostvars[__haproxy_canary_host].__deploy_refused is undefined
-      vars:
-        __haproxy_canary_of: "{{ __deploy_tried }}"
-        __haproxy_canary_host: "{{ groups['deploy_canary'] | first }}"
-      block:
-        - name: Send each share and compare the results
-          ansible.builtin.include_role:
-            name: haproxy
-            tasks_from: canary.yml
-      rescue:
-        - name: Remember why the comparison failed
-          ansible.builtin.set_fact:
-            __deploy_refused: "{{ ansible_failed_result.msg | default(ansible_failed_result) }}"
-
-- name: Evaluate the canary host
-  hosts: deploy_canary
-  <<: *play
-  vars:
-    __deploy_edges: "{{ groups['deploy_canary_edges'] | map('extract', hostvars) }}"
-    __deploy_shares: "{{ __deploy_edges | map(attribute='__haproxy_canary') | map(attribute='results') | flatten }}"
-    __deploy_requests: "{{ __deploy_shares | map(attribute='host.requests', default=0) | sum }}"
-    __deploy_reasons: >-
-      {{ ([__deploy_refused] if __deploy_refused is defined else [])
-         + __deploy_edges | selectattr('__deploy_refused', 'defined') | map(attribute='__deploy_refused')
-         + __deploy_shares | map(attribute='reason', default='') | select }}
-  tasks:
-    - name: Collect the results of all edge hosts
-      ansible.builtin.set_fact:
-        __deploy_verdict: >-
-          {{ __deploy_reasons | join('; ') if __deploy_reasons
-             else 'it got ' ~ __deploy_requests ~ ' requests, but a comparison needs 100: give it more time '
-               ~ '(haproxy_canary_seconds) or larger shares (haproxy_canary_percents), or deploy without canary'
-               if __deploy_requests | int < 100 else '' }}
-      when: not ansible_check_mode
-
-    - name: Return to the previous image
-      ansible.builtin.include_role:
-        name: service
-        tasks_from: deploy.yml
-      vars:
-        __service_deployed: "{{ __deploy_tried }}"
-      when: __deploy_verdict | default('') | length > 0
-
-- name: Send all hosts equal shares of the requests
-  hosts: deploy_canary_edges
-  <<: *play
-  vars:
-    __deploy_host: "{{ groups['deploy_canary'] | first }}"
-    __deploy_reason: "{{ hostvars[__deploy_host].__deploy_verdict | default('') }}"
-  tasks:
-    - name: Reset the shares
-      ansible.builtin.include_role:
-        name: haproxy
-        tasks_from: equal.yml
-
-    - name: Report why the image was not deployed
-      ansible.builtin.fail:
-        msg: >-
-          {{ image }} was not deployed. On the canary host {{ __deploy_host }}, {{ __deploy_reason }}. That host runs
-          the previous image again; the other hosts and the record have not changed.
-      when: __deploy_reason | length > 0
-
 - name: Release the image
   hosts: deploy_targets
   <<: *play
@@ -270,6 +154,3 @@
       vars:
         __service_deployed: "{{ service | split(',') }}"
         __service_deployed_image: "{{ __deploy_image }}"
-        __service_images: >-
-          {{ __service_recorded.images
-             | combine(dict(__deploy_tried | product([__deploy_image])) if 'deploy_canary' in group_names else {}) }}

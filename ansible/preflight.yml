@@ -11,8 +11,10 @@
   vars_files: [../roles/base/vars/main.yml]
   vars:
     # These may use the platform's ports on a host where the platform is installed. On other hosts nothing may.
+    # The port of edge-canary.socket belongs to systemd, and during a canary also to the service.
     __preflight_own_units: >-
-      ^({{ topology_components.stop_order | flatten | join('|') | replace('.', '[.]') | replace('*', '.*') }})$
+      ^({{ (topology_components.stop_order | flatten + ['systemd', 'edge-canary.service']) | join('|')
+           | replace('.', '[.]') | replace('*', '.*') }})$
     # Volumes on AWS always have the size that was requested, and site.yml mounts them.
     __preflight_volumes: >-
       {{ ([{'size_mb': disk_mb, 'paths': ['/var/lib']}] if disk_mb is defined else [])

@@ -75,8 +75,9 @@ def _deploy_keys(inventory: str, action: str, service: str, name: str) -> None:
             is_usual=False,
             help="Release the images although more has changed in the Compose files.",
         ),
+        Option(["--canary"], is_flag=True, is_usual=False, help="Try the images on one host first."),
     ],
 )
-def _release(image: str, only_images: bool) -> None:
+def _release(image: str, only_images: bool, canary: bool) -> None:
     """In a CI job: build the Compose project in this folder, and release it with the key in FREEHOLD_DEPLOY_KEY."""
-    from_ci.run(Path.cwd(), image, only_images=only_images)
+    from_ci.run(Path.cwd(), image, only_images=only_images, canary=canary)

@@ -26,7 +26,7 @@ from freehold.terminal.progress import notes, phase
 DEPLOY = "An operator must run `freehold deploy` for this project"
 
 
-def run(folder: Path, image: str, *, only_images: bool) -> None:
+def run(folder: Path, image: str, *, only_images: bool, canary: bool) -> None:
     """Release the Compose project in a folder, or give an image of the engine to the services of the key."""
     with key_client.opened() as hosts:
         rights = hosts.rights()
@@ -49,7 +49,7 @@ def run(folder: Path, image: str, *, only_images: bool) -> None:
             wanted = _sources(rights, folder)
             with hosts.target() as target:
                 found = _publish(target, rights, wanted, only_images=only_images)
-        hosts.release(rights, found)
+        hosts.release(rights, found, canary=canary)
 
 
 def _report(changes: Sequence[str], *, only_images: bool) -> None:

@@ -89,13 +89,14 @@ class Hosts:
                     if reason := next((text for said, text in REASONS.items() if said in line.problem), ""):
                         notes.print(f"{line.host}: {reason}")
 
-    def release(self, rights: Rights, images: Mapping[str, str]) -> None:
+    def release(self, rights: Rights, images: Mapping[str, str], *, canary: bool) -> None:
         """Release an image for each service, in the order of a deploy. With an empty one, it keeps its image."""
         entries = [{"name": name, "image": image, "after": rights.services[name]} for name, image in images.items()]
         stages = [{name: images[name] for name in stage} for stage in changed_images.stages(entries, images)]
         releases.await_playbooks(self._group("etcd"), "turn")
         host, _ = self._leader()  # the first one may have died during the build
-        if not releases.follow(ssh.command(self.log_ins[host], "release"), {"stages": stages}, self._migrated):
+        wish = {"stages": stages, **({"canary": True} if canary else {})}
+        if not releases.follow(ssh.command(self.log_ins[host], "release"), wish, self._migrated):
             raise NoAnswerError(
                 f"The connection to {host} has ended. The hosts finish the release, or go back. Run this job again."
             )

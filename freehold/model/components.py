@@ -64,8 +64,13 @@ COMPONENTS = {
             "haproxy_metrics": 8405,
             "haproxy_peers": 8407,
             "public_certificate": 8408,
+            "canary": 8409,
         },
-        (Unit("haproxy.service", Stop.SERVICES, "haproxy"), Unit("public-certificate.service", Stop.SERVICES)),
+        (
+            Unit("haproxy.service", Stop.SERVICES, "haproxy"),
+            Unit("public-certificate.service", Stop.SERVICES),
+            Unit("edge-canary.socket", Stop.SERVICES, is_shown=False),
+        ),
     ),
     "keepalived": Component(
         ("edge",),
@@ -283,6 +288,7 @@ def optional_access(port: Ports) -> list[Row]:
     always = [
         _row("edge", "edge", [port["haproxy_peers"]], "bans"),
         _row("edge", "edge", [port["public_certificate"]], "public certificate"),
+        _row("app", "edge", [port["canary"]], "canary releases"),
         _row("app", "postgres", [port["postgres"]], "databases without a login"),
     ]
     rows = [

@@ -27,9 +27,12 @@ def view(key: Json, record: Json) -> dict[str, Any]:
 
 def wish(name: str, seen: Json, asked: object) -> dict[str, Any]:
     """Return the Wish for a request of the key with this name and view. Raise FailedError if it asks for more."""
-    if not isinstance(asked, dict) or asked.keys() != {"stages"} or not isinstance(stages := asked["stages"], list):
-        raise FailedError("A key can only give `stages`.")
-    if not stages or not all(isinstance(stage, dict) and stage for stage in stages):
+    if not isinstance(asked, dict) or asked.keys() - {"canary"} != {"stages"}:
+        raise FailedError("A key can only give `stages` and `canary`.")
+    if not isinstance(canary := asked.get("canary", False), bool):
+        raise FailedError("`canary` must be true or false.")
+    stages = asked["stages"]
+    if not (isinstance(stages, list) and stages and all(isinstance(stage, dict) and stage for stage in stages)):
         raise FailedError("Each stage must have an image by service.")
     pairs = [pair for stage in stages for pair in stage.items()]
     if len(dict(pairs)) != len(pairs):
@@ -44,4 +47,4 @@ def wish(name: str, seen: Json, asked: object) -> dict[str, Any]:
         given = seen["sources"].get("services", {}).get(service, {}).get("image", "")
         if not isinstance(image, str) or not (own.fullmatch(image) or image in ("", given)):
             raise FailedError(f"The key {name} can only release images of the repository {seen['repository']}.")
-    return {"by": f"key:{name}", "stages": stages}
+    return {"by": f"key:{name}", "stages": stages, "canary": canary}

@@ -25,6 +25,8 @@ DUE = "due/"
 APPLIED = "applied/"
 LEASE_SECONDS = 15
 PULL, PREPARE, SWITCH, AWAIT, WATCH, ABANDON = "pull", "prepare", "switch", "await", "watch", "abandon"
+# An order for no host, while a canary gets its shares of the requests.
+TRY = "try"
 
 
 @dataclass(frozen=True)

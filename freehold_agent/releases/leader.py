@@ -30,11 +30,13 @@ from .board import (
     PRESENT,
     PULL,
     SWITCH,
+    TRY,
     WATCH,
     Board,
     Order,
     View,
 )
+from .canary import Canary
 
 PAUSE_SECONDS = 0.1
 # After a converge, or a reboot, the followers may still be starting.
@@ -50,6 +52,7 @@ class Wish:
     with `abandons`. `prepared` means that the migrations have run.
     `declared` has the inventory's `image` by service. With `hosts`, all other hosts stay as they are.
     `applied` has checksums for APPLIED. With `stops`, the services stop instead, until their next release.
+    With `canary`, one host tries the images first. Its percents and seconds replace those that the edge hosts have.
     """
 
     by: str
@@ -62,6 +65,9 @@ class Wish:
     declared: dict[str, str] = field(default_factory=dict)
     hosts: list[str] = field(default_factory=list)
     applied: dict[str, str] = field(default_factory=dict)
+    canary: bool = False
+    canary_percents: list[int] = field(default_factory=list)
+    canary_seconds: int = 0
 
 
 class Leader:
@@ -75,6 +81,7 @@ class Leader:
         self._has_changed = False
         self._recorded_at: datetime | None = None
         self._staying: list[str] = []
+        self._canary: Canary | None = None
 
     def run(self) -> bool:
         """Release, and return whether anything has changed. Raise FailedError after the hosts have gone back."""
@@ -89,12 +96,21 @@ class Leader:
             else:
                 self._release()
         except (FailedError, UnreachableError) as error:
+            self._share(0)
             self._abandon()
-            raise FailedError(f"{error}\n{self._go_back()}".strip()) from None
+            outcome = self._go_back()
+            self._share(None)
+            raise FailedError(f"{error}\n{outcome}".strip()) from None
         self._end()
         return self._has_changed
 
     def _view(self) -> View:
+        """Return the board, and keep the orders and a canary's share alive."""
+        if self._canary:
+            self._canary.renew()
+        return self._look()
+
+    def _look(self) -> View:
         """Return the board, and keep the orders alive."""
 
         def look() -> View:
@@ -133,13 +149,14 @@ class Leader:
 
     def _release(self) -> None:
         wish, everything = self._wish, list(self._images)
+        canary = self._choose_canary() if wish.canary else None
         self._say("step", "pull")
         self._require(PULL, everything)
+        if canary:
+            self._prepare(name for stage in wish.stages for name in stage)
+            self._try(canary)
         for stage in wish.stages:
-            for name in (one for one in stage if one in self._config["prepared"] and not wish.prepared):
-                self._say("step", f"run {name} once")
-                self._require(PREPARE, [name])
-                self._say("prepared", name)
+            self._prepare(() if canary else stage)
             self._say("step", f"start {', '.join(stage)}")
             keeping = (name for name in stage if name in self._config.get("keep_files", ()))
             if new := [name for name in keeping if self._images[name] != self._board.image(name)]:
@@ -159,6 +176,49 @@ class Leader:
             self._has_changed = True
         with suppress(UnreachableError):  # the next deploy then applies everything
             self._board.write_all({APPLIED + project: checksum for project, checksum in wish.applied.items()})
+
+    def _prepare(self, names: Iterable[str]) -> None:
+        for name in (one for one in names if one in self._config["prepared"] and not self._wish.prepared):
+            self._say("step", f"run {name} once")
+            self._require(PREPARE, [name], self._hosts[name][:1])
+            self._say("prepared", name)
+
+    def _choose_canary(self) -> Canary:
+        """Return a trial of the services with routes. Those that keep their image would hide the errors of others."""
+        routed = [name for name in self._images if name in self._config["routed"]]
+        if not (names := [name for name in routed if self._images[name] != self._board.image(name)] or routed):
+            raise FailedError("A canary needs a service with `routes`. Leave canary out.")
+        for name in names:
+            if name in (*self._config["singletons"], *self._config["keep_files"]) or len(self._hosts[name]) <= 1:
+                raise FailedError(f"A canary compares hosts, but {name} runs on only one. Leave canary out.")
+        if not (hosts := set.intersection(*(set(self._hosts[name]) for name in names))):
+            raise FailedError(f"A canary needs a host that runs all of {', '.join(names)}. Leave canary out.")
+        return Canary(self._config, names, min(hosts), self._look)
+
+    def _try(self, canary: Canary) -> None:
+        """Let one host run the images. It gets them while it has no requests."""
+        self._canary, names, host = canary, canary.services, canary.host
+
+        def require_host() -> None:
+            if not self._view().has(PRESENT + host) or any(host not in self._hosts[name] for name in names):
+                raise FailedError(f"The canary host {host} has stopped answering.")
+
+        self._say("step", f"start {', '.join(names)} on {host}")
+        canary.give(0)
+        self._require(SWITCH, names, [host])
+        self._require(AWAIT, names, [host])
+        self._require(TRY, names, [])
+        require_host()
+        canary.judge(self._wish.canary_percents, self._wish.canary_seconds, self._say)
+        require_host()
+        canary.give(None)
+        self._canary = None
+
+    def _share(self, percent: int | None) -> None:
+        """Change the share of a canary that has failed. An edge that does not answer ends it by itself."""
+        if self._canary:
+            with suppress(FailedError, UnreachableError):
+                self._canary.give(percent)
 
     def _record(self, names: Iterable[str], declared: Mapping[str, str]) -> None:
         entries, images = self._view().entries, {name: self._images[name] for name in names}
@@ -182,15 +242,17 @@ class Leader:
             self._say("note", f"{', '.join(late)} has not stopped it yet, and keeps trying")
         return bool(running)
 
-    def _require(self, step: str, names: Iterable[str]) -> None:
-        if failures := self._order(step, names):
+    def _require(self, step: str, names: Iterable[str], hosts: list[str] | None = None) -> None:
+        if failures := self._order(step, names, hosts):
             raise FailedError(next(iter(failures.values())))
 
-    def _order(self, step: str, names: Iterable[str], *, is_patient: bool = False) -> dict[str, str]:
+    def _order(
+        self, step: str, names: Iterable[str], hosts: list[str] | None = None, *, is_patient: bool = False
+    ) -> dict[str, str]:
         """Let the hosts take a step, and return the failures by service. Without patience, return at the first."""
         order = Order(os.urandom(8).hex(), step, restarts=self._wish.restarts)
         orders = {
-            name: replace(order, image=self._images[name], hosts=self._hosts[name][: 1 if step == PREPARE else None])
+            name: replace(order, image=self._images[name], hosts=[*(self._hosts[name] if hosts is None else hosts)])
             for name in names
         }
         values = {ORDERS + name: one for name, one in orders.items()}

@@ -10,10 +10,11 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
 
-def certify(folder: Path, name: str, address: str = "127.0.0.1", hours: int = 1) -> Path:
+def certify(folder: Path, name: str, address: str = "127.0.0.1", hours: int = 1, role: str = "") -> Path:
     """Write a certificate for an address that signs itself, with its key in the same file, and return the file."""
     key = ec.generate_private_key(ec.SECP256R1())
-    subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)])
+    parts = {NameOID.ORGANIZATIONAL_UNIT_NAME: role, NameOID.COMMON_NAME: name}
+    subject = x509.Name([x509.NameAttribute(kind, text) for kind, text in parts.items() if text])
     now = datetime.datetime.now(datetime.UTC)
     certificate = (
         x509.CertificateBuilder()

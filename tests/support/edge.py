@@ -58,3 +58,13 @@ def in_use(site: Site, host: str) -> list[str]:
 def requests_sent(site: Site, host: str) -> int:
     """Return how many times an edge host chose a host for a request, also where the host did not answer."""
     return sum(int(server["lbtot"]) for _, server in _of(site, host))
+
+
+def canaries(site: Site) -> list[str]:
+    """Return the share of each canary, and each server without weight, on all edge hosts."""
+    found = []
+    for edge in site.groups["edge"]:
+        found += site.ask(edge, ASK.replace("show stat", "show map /etc/haproxy/canaries.map")).strip().splitlines()
+        rows = csv.DictReader(site.ask(edge, ASK).removeprefix("# ").splitlines())
+        found += [f"{row['pxname']}/{row['svname']}" for row in rows if (row["type"], row["uweight"]) == ("2", "0")]
+    return found

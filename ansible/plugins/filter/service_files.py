@@ -392,6 +392,8 @@ def release_leaders(services: list[dict[str, Any]], groups: dict[str, list[str]]
         "hosts": {one["name"]: preferred_hosts(one, groups) for one in services},
         "prepared": [one["name"] for one in services if _runs_once(one)],
         "keep_files": [one["name"] for one in services if not one["take_back"] and _writes_volume(one)],
+        "routed": [one["name"] for one in services if one["kind"] == "web" and one["routes"]],
+        "singletons": [one["name"] for one in services if one["singleton"]],
     }
 
 

@@ -3,11 +3,12 @@
 
 from __future__ import annotations
 
+import math
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.etcd import UnreachableError
-from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.releases.board import Board
+from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.releases.board import TRY, Board, Order
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.releases.image_files import configured
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.host import remembered_spread
 from ansible_collections.freehold.platform.plugins.module_utils.freehold_agent.services.record import (
@@ -26,7 +27,8 @@ short_description: Read the record of each service's image, and read or write th
 description:
   - C(read) returns the recorded image of each service, and its number of replicas if a playbook or the autoscaler set
     it. A service without a record gets the first image from the inventory. If etcd does not answer, it is the image
-    that is configured on this host. It first waits up to five minutes for releases that are under way.
+    that is configured on this host. It first waits up to five minutes for releases that are under way, and for a
+    canary until it ends.
   - C(listed) returns the histories of all services that were ever recorded.
   - C(scaled) records the number of replicas of a service on all hosts together, or the number of hosts of a tier.
 options:
@@ -79,6 +81,17 @@ histories:
 RELEASE_SECONDS = 300
 
 
+def await_releases(record: Board, names: list[str]) -> None:
+    """Wait for the releases of these services. A canary takes as long as the inventory says, so it has no limit."""
+
+    def orders() -> list[Order]:
+        return list(filter(None, map(record.view().order, names)))
+
+    if trials := [one for one in wait_while(orders, RELEASE_SECONDS, 0.5) if one.step == TRY]:
+        wait_while(lambda: any(one in trials for one in orders()), math.inf, 0.5)
+        wait_while(orders, RELEASE_SECONDS, 0.5)
+
+
 def read(module: AnsibleModule) -> None:
     """Return the image of each service; fail if one is unknown."""
     services: list[dict[str, Any]] = module.params["services"]
@@ -88,7 +101,7 @@ def read(module: AnsibleModule) -> None:
     try:
         # Their replicas already have an image that is not recorded yet. The playbook would put the previous one back.
         names = [] if module.check_mode else [one["name"] for one in services]
-        wait_while(lambda: any(map(record.view().order, names)), RELEASE_SECONDS, 0.5)
+        await_releases(record, names)
         spread = record.spread()
     except UnreachableError as error:
         reachable, why, spread = False, str(error), remembered_spread()

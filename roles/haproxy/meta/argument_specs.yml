@@ -195,8 +195,8 @@ argument_specs:
         default: 300
       haproxy_canary_percents:
         description: >-
-          Shares of the requests in percent that a deploy with C(-e canary=true) gives to the first host with the new
-          image, one after the other.
+          Shares of the requests in percent that a deploy or release with C(--canary) gives to the first host with the
+          new image, one after the other.
         type: list
         elements: int
         default: [5, 25, 50]

@@ -14,6 +14,14 @@
   ansible.builtin.include_tasks: public_certificate.yml
   when: __haproxy_acme or __haproxy_acme_signs | intersect(__haproxy_written.changed_files) | length > 0
 
-- name: Reset the shares that an interrupted deploy left
-  ansible.builtin.import_tasks: equal.yml
-  when: not (ansible_check_mode and (__haproxy_installed is changed or __haproxy_started is changed))
+# The program runs only during a canary, so a change needs no restart of it.
+- name: Install the program that gives a canary its share of the requests
+  freehold.platform.config_files:
+    files: "{{ __haproxy_canary_files }}"
+  register: __haproxy_canary_written
+
+- name: Listen for the leaders of releases
+  freehold.platform.units:
+    names: [edge-canary.socket]
+    state: "{{ 'restarted' if __haproxy_canary_socket in __haproxy_canary_written.changed_files else 'started' }}"
+  when: not (ansible_check_mode and __haproxy_canary_written is changed)

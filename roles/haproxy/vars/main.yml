@@ -77,10 +77,24 @@ __haproxy_slow_ms: 100
 __haproxy_overloads: /etc/haproxy/overloads.map
 __haproxy_overload_script: /etc/haproxy/overload.lua
 
-# The canary of each service. A deploy changes this map only in HAProxy's memory. The file stays empty, so a restart of
-# HAProxy ends every trial.
+# The canary of each service. A release changes this map only in HAProxy's memory. The file stays empty, so HAProxy
+# starts with equal shares.
 __haproxy_canaries: /etc/haproxy/canaries.map
-__haproxy_canary_shares: "{{ haproxy_canary_percents }}"
+__haproxy_canary_program: /usr/local/lib/freehold/edge-canary
+__haproxy_canary_config: /etc/haproxy/canary.json
+__haproxy_canary_socket: /etc/systemd/system/edge-canary.socket
+__haproxy_canary_settings:
+  socket: "{{ __haproxy_socket }}"
+  map: "{{ __haproxy_canaries }}"
+  certificate: "{{ topology_pki_dir }}/haproxy.pem"
+  ca_file: "{{ topology_ca_file }}"
+  percents: "{{ haproxy_canary_percents }}"
+  seconds: "{{ haproxy_canary_seconds | int }}"
+__haproxy_canary_files:
+  - {agent: releases.edge, dest: "{{ __haproxy_canary_program }}", mode: "0755"}
+  - {content: "{{ __haproxy_canary_settings | to_nice_json }}\n", dest: "{{ __haproxy_canary_config }}"}
+  - {src: edge-canary.service.j2, dest: /etc/systemd/system/edge-canary.service}
+  - {src: edge-canary.socket.j2, dest: "{{ __haproxy_canary_socket }}"}
 
 __haproxy_services: "{{ topology_services | selectattr('kind', 'equalto', 'web') + topology_host_services }}"
 __haproxy_routes: "{{ __haproxy_services | freehold.platform.edge_routes }}"

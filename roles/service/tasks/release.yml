@@ -32,6 +32,10 @@
         {{ __service_all | selectattr('name', 'in', __service_deployed)
            | selectattr('image', 'eq', image | default(none)) | items2dict('name', 'image') }}
       hosts: "{{ ansible_play_hosts_all if ansible_limit | default('all') != 'all' else [] }}"
+      canary: "{{ canary | default(false) | bool }}"
+      # They also apply if they are given with -e, or have changed since the last converge.
+      canary_percents: "{{ hostvars[groups.edge[0]].haproxy_canary_percents | default([]) }}"
+      canary_seconds: "{{ hostvars[groups.edge[0]].haproxy_canary_seconds | default(0) | int }}"
   register: __service_released
   changed_when: __service_released.stdout is search('"done", "text". "changed"')
   failed_when: __service_released.rc != 0 and '"failed"' not in __service_released.stdout

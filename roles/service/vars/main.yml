@@ -67,7 +67,7 @@ __service_undeclared: "{{ __service_all | selectattr('name', 'in', __service_rec
 __service_registries: >-
   {{ groups['registry'] | intersect(query('ansible.builtin.inventory_hostnames', ansible_limit | default('all'))) | sort
      or groups['registry'] }}
-# The images in the services' files. deploy.yml overrides this for the service that it deploys.
+# The images in the services' files.
 __service_images: "{{ __service_recorded.images | combine(__service_first.images | default({})) }}"
 __service_pre_deploy_images: "{{ __service_images }}"
 __service_fetched: >-
@@ -229,6 +229,10 @@ __service_releases_settings:
   lock_seconds: "{{ __service_lock_seconds }}"
   record: "{{ __service_record }}"
   volumes: "{{ __service_platform.volumes }}"
+  edges: >-
+    {{ dict(groups['edge'] | default([]) | sort | zip(groups['edge'] | default([]) | sort
+            | map('extract', topology_addresses)
+            | map('regex_replace', '$', ':' ~ (topology_ports | freehold.platform.with_ports).canary))) }}
   services: "{{ __service_here | freehold.platform.released_services(groups, topology_service_network_prefix) }}"
 __service_releases_files:
   - {agent: releases.program, dest: "{{ __service_agent_dir }}/releases.py", mode: "0755"}

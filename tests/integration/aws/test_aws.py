@@ -159,7 +159,8 @@ def test_security_groups_let_in_what_the_access_matrix_names_and_nothing_else(ac
     assert reached["freehold-aws-edge"] == {
         "0.0.0.0/0": {80, 443},
         "10.40.16.0/20": {22},
-        "freehold-aws-edge": {112},
+        "freehold-aws-app": {8409},
+        "freehold-aws-edge": {112, 8407, 8408},
         "freehold-aws-ops": {8405, 8406, 9100},
     }
     assert {443, 8443} & reached["freehold-aws-app"]["freehold-aws-edge"] == {8443}

@@ -151,7 +151,7 @@ def running(folder: Path, connection: Mapping[str, Any]) -> Iterator[Hosts]:
         "hosts": {name: ["c"] for name in SERVICES},
         "prepared": ["shop-migrate"],
     }
-    config |= {"trial_seconds": 0, "lock_seconds": 30}
+    config |= {"trial_seconds": 0, "lock_seconds": 30, "routed": ["shop-web"], "singletons": [], "keep_files": []}
     with ExitStack() as stack:
         board, registries = stack.enter_context(closing(Board(connection))), registry_hosts.running(folder)
         board.call("/v3/kv/deleterange", key_range("/freehold/"))

@@ -154,6 +154,12 @@ def test_a_failed_release_does_not_take_back_the_image_of_a_service_with_a_volum
     assert board.images(DECLARED) == dict.fromkeys(key_hosts.SERVICES, OLD)
 
 
+def test_the_leader_gets_the_wish_for_a_canary(job: Job) -> None:
+    """test_canary.py has the canary itself."""
+    assert "A canary compares hosts, but shop-web runs on only one" in job.run("--canary", status=1)
+    assert (job.hosts.steps, job.hosts.board.image("shop-web")) == ([], OLD)
+
+
 def test_other_changes_stop_the_job_unless_it_wants_only_the_images(job: Job) -> None:
     file, recipe = job.folder / "compose.yaml", job.folder / "Dockerfile"
     recipe.write_text(recipe.read_text("utf-8") + "VOLUME /data\n", "utf-8")

@@ -17,8 +17,8 @@ UNIT_FILE = re.compile(r"""src'?: '?([\w.-]+)'?,\s+'?dest'?: '?/etc/systemd/syst
 UNTOUCHED = {"claim-address.service", "elastic-ip.service", "freehold-wal@.service"}
 # Roles adjust them, but they are no part of the platform.
 DEBIAN = {"apt-daily-upgrade.service"}
-# They listen on no port, and follow a unit that is listed.
-FOLLOWERS = {"announce-address.service", "freehold-check@.service", "waf-audit.service"}
+# They open no port themselves, and follow a unit that is listed.
+FOLLOWERS = {"announce-address.service", "edge-canary.service", "freehold-check@.service", "waf-audit.service"}
 # `freehold status` shows these only after they have failed.
 AUXILIARY = ("*-answers.service", "*-exporter.service", "host-figures.service")
 

@@ -5,18 +5,19 @@ import os
 import subprocess
 import sys
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 from freehold.deploy import key_list, key_secret
 from tests import ROOT
-from tests.support import deploys
+from tests.support import deploys, edge, watch
 from tests.support.commands import freehold
 from tests.support.site import Site
 from tests.system.applications.projects import DEPLOY_SECONDS, FIRST, Project, removed_afterwards
-from tests.system.applications.test_releases import answers, playbooks, run
+from tests.system.applications.test_releases import answers, asked, playbooks, run
 
-pytestmark = pytest.mark.slow("four minutes", "releases")
+pytestmark = pytest.mark.slow("eight minutes", "releases")
 
 
 @pytest.fixture(scope="module")
@@ -32,11 +33,11 @@ def secret(hello: Project) -> str:
     return freehold("deploy-keys", "add", hello.name).strip()
 
 
-def release(project: Project, secret: str, status: int = 0) -> str:
+def release(project: Project, secret: str, *options: str, status: int = 0) -> str:
     """Return what a job prints that knows no project and no inventory."""
     env = {name: value for name, value in os.environ.items() if name not in ("FREEHOLD_PROJECT", "FREEHOLD_INVENTORY")}
     env |= {key_secret.VARIABLE: secret, "PYTHONPATH": str(ROOT)}
-    command, folder = [sys.executable, "-m", "freehold", "release"], project.folder
+    command, folder = [sys.executable, "-m", "freehold", "release", *options], project.folder
     done = subprocess.run(
         command, capture_output=True, text=True, check=False, cwd=folder, env=env, timeout=DEPLOY_SECONDS
     )
@@ -53,6 +54,28 @@ def test_a_job_releases_and_a_converge_keeps_its_image(hello: Project, secret: s
     assert recap
     assert {host: one.changed + one.failed for host, one in recap.items()} == dict.fromkeys(recap, 0), printed
     assert answers(hello) == {"from-ci"}
+
+
+def test_a_canary_keeps_an_image_that_fails_requests_on_one_host(hello: Project, secret: str) -> None:
+    hello.prepare("fails-requests")
+    with asked(hello, "/", "/pool"):
+        said = release(hello, secret, "--canary", status=1)
+    assert "requests failed, on the others 0 of" in said
+    assert answers(hello) == {"from-ci"}
+    assert edge.canaries(hello.site) == []
+
+
+def test_a_leader_that_dies_during_a_canary_leaves_nothing_behind(hello: Project, secret: str) -> None:
+    hello.prepare("never-judged")
+    site = hello.site
+    with ThreadPoolExecutor() as pool:
+        job = pool.submit(release, hello, secret, "--canary", status=3)
+        watch.wait_for(lambda: [] if ":5" in str(edge.canaries(site)) else ["the canary has no share"])
+        leaders = site.ask_all(site.groups["app"], "pgrep --full 'releases[.]py lead' || true")
+        ((host, number),) = ((host, str(found).strip()) for host, found in leaders.items() if str(found).strip())
+        site.ask(host, f"sudo kill -KILL {number}")
+        job.result()
+    watch.wait_for(lambda: edge.canaries(site) + sorted(answers(hello) - {"from-ci"}))
 
 
 def test_a_key_runs_only_its_commands(secret: str) -> None:

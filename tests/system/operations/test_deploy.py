@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support import deploys, images, ledger, logs, panels
+from tests.support import deploys, edge, images, ledger, logs, panels
 from tests.support.commands import freehold
 from tests.support.orders import Load
 from tests.support.site import Site
@@ -169,7 +169,7 @@ def test_an_image_that_fails_requests_goes_back_by_itself(site: Site, tmp_path: 
     ((status, printed),) = said
     assert status != 0, deploys.complaint(printed)
     assert "requests failed, on the others" in printed, deploys.complaint(printed)
-    assert running(site) == before
+    assert (running(site), edge.canaries(site)) == (before, [])
     # A fifth of the requests for the two seconds until the edge looks, which it then gives the host no more.
     assert {attempt.status for attempt in load.failed} <= {500}
     assert len(load.failed) <= FEW * 3

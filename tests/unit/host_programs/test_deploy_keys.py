@@ -128,7 +128,8 @@ def test_a_key_sees_and_releases_its_own_services() -> None:
     seen = wishes.view(RIGHTS["shop"], RECORD)
     assert "blog" not in json.dumps(seen)
     for stages in ([{"shop-migrate": OWN}, {"shop-web": GIVEN}], [{"shop-web": ""}]):
-        assert wishes.wish("shop", seen, {"stages": stages}) == {"by": "key:shop", "stages": stages}
+        assert wishes.wish("shop", seen, {"stages": stages}) == {"by": "key:shop", "stages": stages, "canary": False}
+    assert wishes.wish("shop", seen, {"stages": [{"shop-web": OWN}], "canary": True})["canary"] is True
 
 
 def test_a_key_does_not_start_what_an_operator_has_stopped() -> None:
@@ -141,6 +142,8 @@ def test_a_key_does_not_start_what_an_operator_has_stopped() -> None:
     "asked",
     [
         *({"stages": [{"shop-web": OWN}], key: {}} for key in ("by", "applied", "declared", "hosts", "started")),
+        *({"stages": [{"shop-web": OWN}], key: [99]} for key in ("canary", "canary_percents", "canary_seconds")),
+        {"stages": [{"blog": OWN}], "canary": True},
         *({"stages": [{"shop-web": one}]} for one in (OTHER, f"{OWN}\nVolume=/:/host", f"x/{OWN}", "ci/shop:1", None)),
         *(
             {"stages": one}

@@ -38,7 +38,8 @@ def free_endpoints(count: int) -> list[str]:
 def connection(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Connection]:
     """Run the cluster, and return how its user root reaches it."""
     folder = tmp_path_factory.mktemp("etcd")
-    program, pem = prerequisites.unpack("etcd", Phase("etcd"), folder / "unpack.log"), certify(folder, "etcd")
+    program = prerequisites.unpack("etcd", Phase("etcd"), folder / "unpack.log")
+    pem = certify(folder, "etcd", role="service")
     (authority := folder / "ca.crt").write_bytes(pem.read_bytes().partition(b"END PRIVATE KEY-----\n")[2])
     ports = free_endpoints(4)
     members = {"a": ports[:2], "b": ports[2:]}

@@ -251,34 +251,32 @@
           register: haproxy_large
           failed_when: haproxy_large.status != 413 or haproxy_large.json.status != 413
 
-        - name: Check that a canary host gets its share and is judged by its responses
+        - name: Create the certificate of a release's leader
+          freehold.platform.certificate:
+            name: service
+
+        - name: Check that the edge counts the responses of a canary host
           ansible.builtin.include_tasks: tasks/canary.yml
           loop:
-            - {does: app1=200, percent: 20, reason: ^$}
-            - {does: app1=500, percent: 20, reason: "requests failed, on the others 0 of "}
-            - {does: app1=503, percent: 20, reason: "requests failed, on the others 0 of "}
-            - {does: app1=late, percent: 50, reason: "responses took at most .+ ms, on the others"}
-            - {does: app2=500, percent: 50, reason: ^$}
+            - {does: app1=503, shows: retries}
+            - {does: app1=500, shows: errors}
+            - {does: app1=late, shows: late answers}
           loop_control:
             loop_var: haproxy_trial
 
-        - name: Reset the shares
-          ansible.builtin.include_role:
-            name: haproxy
-            tasks_from: equal.yml
+        - name: Kill the program that gives the share  # noqa: command-instead-of-module
+          ansible.builtin.command: systemctl kill --signal=KILL edge-canary.service
+          changed_when: true
 
-        - name: Check that this changed the shares
-          ansible.builtin.assert:
-            that: __haproxy_equal is changed
-
-        - name: Reset the shares again
-          ansible.builtin.include_role:
-            name: haproxy
-            tasks_from: equal.yml
-
-        - name: Check that this changed nothing
-          ansible.builtin.assert:
-            that: __haproxy_equal is not changed
+        - name: Check that no share is left
+          ansible.builtin.command: socat - UNIX-CONNECT:/run/haproxy/admin.sock
+          args:
+            stdin: show map /etc/haproxy/canaries.map
+          changed_when: false
+          register: haproxy_shares
+          until: haproxy_shares.stdout | trim == ''
+          retries: 5
+          delay: 1
 
         # The health checks fail first. Then the request needs a new connection.
         - name: Check that a route with long attempts waits for slow TLS handshakes
@@ -293,11 +291,6 @@
           ansible.builtin.uri:
             url: "http://127.0.0.1:8404/healthz"
       always:
-        - name: Reset the shares after a failure
-          ansible.builtin.include_role:
-            name: haproxy
-            tasks_from: equal.yml
-
         - name: Stop the program that plays both app hosts
           ansible.builtin.systemd_service:
             name: verify-backends

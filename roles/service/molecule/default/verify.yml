@@ -283,11 +283,11 @@
       changed_when: true
       loop: [add map virt@draining echo 1, set server service-echo/r1 state drain]
 
-    - name: Deploy the running image again
+    - name: Roll the service again
       ansible.builtin.include_role:
         name: service
-        tasks_from: deploy.yml
-      vars: {__service_deployed: [echo]}
+        tasks_from: roll.yml
+      vars: {__service_replicas: {stale: [echo]}}
 
     - name: Check that the host gets requests again
       ansible.builtin.command: socat - UNIX-CONNECT:/run/host-proxy/admin.sock

@@ -1,4 +1,4 @@
-"""Answers with its release. Some releases, and one token, make it exit."""
+"""Answers with its release. Some releases, and one token, make it fail."""
 
 import os
 import signal
@@ -16,7 +16,7 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         """Send the release and the token."""
-        self.send_response(200)
+        self.send_response(500 if RELEASE == "fails-requests" and self.path == "/pool" else 200)
         self.send_header("Content-Length", str(len(text := f"{RELEASE} {TOKEN}")))
         self.end_headers()
         self.wfile.write(text.encode())
