@@ -13,7 +13,7 @@ from freehold.errors import WrongValueError
 from freehold.model import images
 from freehold.model.forms import NAME_PATTERN
 lazy from freehold.connect import playbooks
-lazy from freehold.deploy import daily, deploy_keys, from_compose, removal
+lazy from freehold.deploy import daily, from_compose, removal
 lazy from freehold.operations.backup import restore
 lazy from freehold.operations.services import buckets, databases, remote, service_removal
 lazy from freehold.running import history, revisions
@@ -182,28 +182,6 @@ def _start(inventory: str, service: str) -> None:
 def _scale(inventory: str, service: str, replicas: int) -> None:
     """Set the number of replicas of a service. Its autoscaler continues from there."""
     daily.scale(inventory, service, replicas)
-
-
-@COMMANDS.command(
-    "deploy-key",
-    params=[
-        Argument(["service"], envvar="SERVICE", example="hello", help="Service, or several that share the image."),
-        Argument(
-            ["key"],
-            envvar="KEY",
-            type=click.Path(resolve_path=True, path_type=Path),
-            example="ci.pub",
-            help="Public SSH key of the CI job.",
-        ),
-        INVENTORY,
-    ],
-)
-def _deploy_key(inventory: str, service: str, key: Path) -> None:
-    """Print a line for authorized_keys, with which a CI job can deploy one service through this machine.
-
-    A key of `deploy-keys` needs no controller.
-    """
-    print(deploy_keys.line(inventory, service, key))
 
 
 @COMMANDS.command(

@@ -177,11 +177,6 @@ def services(inventory: str) -> dict[str, dict[str, Any]]:
     return {one["name"]: one for one in first(inventory, "all[0]", "topology_services")["topology_services"]}
 
 
-def service(inventory: str, name: str) -> dict[str, Any]:
-    """Return the entry of a service that the user named."""
-    return pick(services(inventory).values(), name)
-
-
 def pick(entries: Iterable[dict[str, Any]], name: str) -> dict[str, Any]:
     """Return the entry of `topology_services` that the user named."""
     if name not in (known := {one["name"]: one for one in entries}):

@@ -50,7 +50,7 @@ def inventory(name: str) -> str:  # noqa: F811
 def test_hosts_get_the_values_only_in_private_files(inventory: str, tmp_path: Path) -> None:
     resolved.services(inventory)
     assert not [file for file in tmp_path.rglob("*") if file.is_file() and b"hunter2" in file.read_bytes()]
-    service: dict[str, Any] = playbooks.service(inventory, "wiki-web") | {"gateway": "192.0.2.1", "least": 1}
+    service: dict[str, Any] = playbooks.services(inventory)["wiki-web"] | {"gateway": "192.0.2.1", "least": 1}
     assert (service["settings"], service["needs"]["postgres"]["init"][0]["content"]) == ({"A": TEXT}, TEXT)
     # Modules write this to the journal, and units are made of it.
     assert "hunter2" not in str(without_contents(service))

@@ -112,7 +112,7 @@ def test_the_firewall_opens_only_what_is_listed(site: Site, service: str) -> Non
     endpoints = next(iter(playbooks.variables(site.inventory, "all", "topology_endpoints").values()))[
         "topology_endpoints"
     ]
-    gateway = f"10.89.{playbooks.service(site.inventory, service)['number']}.1"
+    gateway = f"10.89.{playbooks.services(site.inventory)[service]['number']}.1"
     things = set()
     for host, address in site.addresses.items():
         for bound, port in re.findall(r"^LISTEN +\d+ +\d+ +(\S+):(\d+)", site.ask(host, "ss -ltn"), re.MULTILINE):

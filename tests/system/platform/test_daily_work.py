@@ -1,22 +1,19 @@
-"""An ordinary image gets secrets, one-off commands, schedules, and deploys from CI."""
+"""An ordinary image gets secrets, one-off commands and schedules."""
 
 import json
-import shlex
-import shutil
 import subprocess
 import sys
 import time
 import uuid
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 import pytest
 
 from freehold.inventory.vault import Vault
 from freehold.state.secret_versions import VARIABLE
 from tests import ROOT
-from tests.support import health, images, logs, people, watch
+from tests.support import health, logs, people, watch
 from tests.support.commands import freehold
 from tests.support.needs import asked, converge, eventually, inside, variables_file
 from tests.support.site import Site
@@ -169,34 +166,6 @@ def test_a_new_secret_fails_no_request(site: Site) -> None:
     said = site.ask_all(site.groups["app"], f"sudo podman exec {NAME}-1 printenv API_KEY")
     assert set(said.values()) == {f"{value}\n"}
     assert "SIGNING_KEY" not in inside(site, NAME, "print(os.listdir('/run/secrets'))")
-
-
-def test_a_deploy_key_deploys_its_service_and_does_nothing_else(site: Site, tmp_path: Path) -> None:
-    if not (server := shutil.which("sshd")):
-        pytest.skip("this machine has no SSH server")
-    Path("/run/sshd").mkdir(exist_ok=True)
-    for key in ("ci", "host"):
-        subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", tmp_path / key], check=True)
-    (tmp_path / "keys").write_text(freehold("deploy-key", NAME, f"{tmp_path}/ci.pub"), encoding="utf-8")
-    # The server talks over a pipe, and opens no port.
-    serve = [server, "-i", "-f/dev/null", f"-h{tmp_path}/host", f"-oAuthorizedKeysFile={tmp_path}/keys"]
-    ssh = ["ssh", "-Fnone", f"-i{tmp_path}/ci", f"-oProxyCommand={shlex.join(serve)} -oStrictModes=no"]
-    ssh += ["-oBatchMode=yes", "-oStrictHostKeyChecking=accept-new", f"-oUserKnownHostsFile={tmp_path}/known", "me"]
-    for command, sent, message in (
-        ("id", "", "can only deploy"),
-        ("deploy orders-api", "", "can only deploy"),
-        ("deploy", "", "No image arrived"),
-        ("deploy", "text", "podman save"),
-    ):
-        done = subprocess.run([*ssh, command], input=sent, capture_output=True, text=True, check=False)
-        assert done.returncode
-        assert message in done.stderr
-    digest = images.variant(site.lab.state / "artifacts/orders.tar", tmp_path / "new.tar", uuid.uuid4().hex)
-    with (tmp_path / "new.tar").open("rb") as archive:
-        subprocess.run([*ssh, "deploy"], stdin=archive, check=True, timeout=SECONDS)
-    last = json.loads(freehold("history", NAME, "--json"))[NAME]["changes"][-1]
-    assert (last["image"], last["by"]) == (f"{NAME}@{digest}", "deploy-key")
-    assert digest in site.ask(site.groups["app"][-1], f"sudo cat /etc/freehold/services/{NAME}/user.json")
 
 
 def test_a_schedule_runs_once_each_time_and_never_next_to_itself(site: Site) -> None:
