@@ -35,7 +35,7 @@ from tests.support.certificates import certify
 from tests.unit.host_programs.test_etcd_client import Connection, connection
 
 __all__ = ["connection"]
-pytestmark = pytest.mark.slow("two minutes", "applications")
+pytestmark = pytest.mark.slow("two minutes", "containers")
 
 SERVICES, HOSTS = ("web", "worker", "migrate", "blog"), ("a", "b")
 CONFIG = """
