@@ -33,7 +33,7 @@ BUILT = ROOT / "dashboards" / "build"
 # Dashboards that app/platform.yml installs.
 OF_SAMPLE = ("orders", "slo", "tests")
 RULES = ROOT / "app" / "alerts" / "slo.yml"
-PAGE = ROOT / "docs" / "how-to" / "alerts.md"
+PAGE = ROOT / "app" / "docs" / "platform.md"
 BEGIN, END = "<!-- objectives: made by `freehold dashboards` -->\n", "<!-- end of objectives -->\n"
 
 SHEETS: tuple[Callable[[], Dashboard], ...] = (

@@ -206,7 +206,8 @@ def test_a_person_leaves_with_their_line_and_a_stranger_gets_no_role(site: Site,
 
 
 def test_an_account_is_adopted_as_documented_and_an_old_password_stays_dead(site: Site, team: Team) -> None:
-    commands = re.findall(r"^    (.*\$kcadm.*)", (ROOT / "docs/how-to/access.md").read_text(), re.MULTILINE)
+    section = (ROOT / "docs/operate/people.md").read_text().split("\n### Adopt an account\n")[1].partition("\n#")[0]
+    commands = re.findall(r"^    (.*\$kcadm.*)", section, re.MULTILINE)
     people.administer(site, "\n".join(commands).replace("ben@example.com", f"eve@{DOMAIN}"))
     team.write({"rea": "read", "eve": "read"})
     converge()
