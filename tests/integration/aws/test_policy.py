@@ -15,7 +15,7 @@ from tests.integration.aws.permissions import BOUNDARY, EC2, FILE, IAM, STATEMEN
 
 OURS = {"aws:ResourceTag/freehold": "freehold-production"}
 ROLE = f"{IAM}:role/freehold-production-eu-central-1-app"
-# The pages leave these to an administrator.
+# The page leaves these to an administrator.
 ADMINISTRATOR = {"iam create-policy", "iam attach-user-policy"}
 
 
@@ -26,8 +26,8 @@ def test_it_fits_into_one_managed_policy() -> None:
 
 
 def test_it_allows_each_command_of_the_documentation() -> None:
-    pages = "".join(page.read_text(encoding="utf-8") for page in ROOT.glob("docs/how-to/aws*.md"))
-    found = set(re.findall(r"\baws (ec2|iam|kms|autoscaling|dlm|elbv2) (?!wait)([a-z-]+)", pages))
+    page = (ROOT / "docs/reference/other-setups.md").read_text(encoding="utf-8")
+    found = set(re.findall(r"\baws (ec2|iam|kms|autoscaling|dlm|elbv2) (?!wait)([a-z-]+)", page))
     assert ("ec2", "stop-instances") in found
     session = botocore.session.get_session()
     for service, command in found - {tuple(each.split()) for each in ADMINISTRATOR}:
