@@ -13,7 +13,7 @@ from freehold_agent.services.limits import SHARED_SLICE
 from tests import ROOT
 from tests.static.inventory.conftest import run_playbook, variables
 
-PAGE = ROOT / "docs/reference/memory.md"
+PAGE = ROOT / "docs/reference/inventory.md"
 UNLIMITED = [{"name": f"s{one}", "image": "registry.example.com/s:1", "memory_mb": 0, "cpus": 0} for one in range(8)]
 
 
