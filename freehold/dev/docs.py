@@ -9,7 +9,7 @@ from typing import Any
 import rich_click as click
 
 from freehold import __version__, paths
-from freehold.dev import command_docs, needs_docs, network_docs, service_docs, variable_docs
+from freehold.dev import command_docs, network_docs, service_docs, variable_docs
 from freehold.dev.markdown import converted, described, head, row
 from freehold.state import specs
 
@@ -60,7 +60,7 @@ def outdated(program: click.Group) -> dict[Path, str]:
     wanted = {role.path / "README.md": readme(role) for role in specs.roles()}
     wanted |= {reference.PAGE: reference.page() for reference in (network_docs, variable_docs)}
     wanted |= command_docs.pages(program)
-    wanted |= needs_docs.files() | service_docs.files()
+    wanted |= service_docs.files()
     wanted[GALAXY] = re.sub(r"(?m)^version: .*", f"version: {__version__}", GALAXY.read_text())
     return {path: text for path, text in wanted.items() if not path.exists() or path.read_text() != text}
 

@@ -1,30 +1,25 @@
-"""The tables of the reference of needs and of external servers, made from freehold/model/needs."""
+"""The tables of needs and of external servers in the reference of services, made from freehold/model/needs."""
 
 import json
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
-from pathlib import Path
 
-from freehold import paths
-from freehold.dev.markdown import code, fill, head, row
+from freehold.dev.markdown import code, head, row
 from freehold.model.external import Server
 from freehold.model.need import Consumer, OwnNeed, Platform
 from freehold.model.needs import KINDS
 from freehold.model.schema import json_schema
 from freehold.model.section import Section, keys
 
-PAGES = [paths.HOME / "docs/reference" / name for name in ("needs.md", "external.md")]
 
-
-def files() -> dict[Path, str]:
-    """Return the text of each page."""
+def tables() -> dict[str, Iterator[str]]:
+    """Return the lines of each table, by its name."""
     servers = {name: kind.server for name, kind in KINDS.items() if hasattr(kind, "server")}
-    tables = {
+    return {
         "needs": _overview(),
         "options": _keys(KINDS, "option", common=OwnNeed),
         "servers": _keys(servers, "key", common=Server),
     }
-    return {page: fill(page, tables.__getitem__) for page in PAGES}
 
 
 def _overview() -> Iterator[str]:

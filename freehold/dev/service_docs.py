@@ -7,14 +7,16 @@ from pathlib import Path
 from typing import Any
 
 from freehold import paths
+from freehold.dev import needs_docs
 from freehold.dev.markdown import code, fill, head, row
 from freehold.model.schema import json_schema
 from freehold.model.service import Service
 
 SCHEMA = paths.HOME / "docs/reference/services.schema.json"
-# The comment before a table names `service`, or the key of a service whose own keys it shows.
-HOW_TOS = ("tasks", "commands-and-schedules", "limits", "tcp", "waf")
-PAGES = ("reference/services.md", *(f"how-to/{name}.md" for name in HOW_TOS))
+# The comment before a table names `service`, the key of a service whose own keys it shows, or a table of needs_docs.
+HOW_TOS = ("tasks", "commands-and-schedules")
+EDGE_PAGES = ("deploy/domains.md", "deploy/protection.md", "reference/edge.md")
+PAGES = ("reference/services.md", *EDGE_PAGES, *(f"how-to/{name}.md" for name in HOW_TOS))
 LINK = re.compile(r"\[([^\]]*)\]\([^)]*\)")
 # Any value in an inventory can be a template.
 TEMPLATE = {"type": "string", "pattern": r"\{[{%]"}
@@ -22,9 +24,11 @@ TEMPLATE = {"type": "string", "pattern": r"\{[{%]"}
 
 def files() -> dict[Path, str]:
     """Return the text of each page with such tables, and of the schema."""
-    service = json_schema(Service)
+    service, of_needs = json_schema(Service), needs_docs.tables()
 
     def table(name: str) -> list[str]:
+        if name in of_needs:
+            return list(of_needs[name])
         rows = _rows(service, nested=False) if name == "service" else _rows(service["properties"][name], nested=True)
         return [*head("key", "default", "meaning"), *rows]
 

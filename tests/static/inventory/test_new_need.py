@@ -105,8 +105,8 @@ def test_it_is_validated(kind: str, project: Path, inventory: Inventory) -> None
 def test_it_is_documented(kind: str, project: Path) -> None:
     status, printed = run(project, "freehold", "docs")
     assert status == 0, printed
-    pages = [(project / "docs/reference" / name).read_text(encoding="utf-8") for name in ("needs.md", "external.md")]
-    assert set(TRIALS[kind]["rows"]) <= {line for page in pages for line in page.splitlines()}
+    page = (project / "docs/reference/services.md").read_text(encoding="utf-8")
+    assert set(TRIALS[kind]["rows"]) <= set(page.splitlines())
     schema = json.loads((project / "docs/reference/services.schema.json").read_bytes())
     needs = schema["definitions"]["service"]["properties"]["needs"]["anyOf"][0]["properties"]
     assert set(TRIALS[kind]["options"]) < set(needs[kind]["anyOf"][0]["properties"])

@@ -28,10 +28,11 @@ def test_a_crashed_copy_is_noticed_and_the_manual_replaces_it(site: Site) -> Non
     """Its host must not ask for the lead meanwhile: the queue would hang."""
     health.wait_until_whole(site)
     host = min(site.groups["data"])
-    manual = (ROOT / "docs/reference/rabbitmq.md").read_text(encoding="utf-8")
+    manual = (ROOT / "docs/reference/stores.md").read_text(encoding="utf-8")
     section = manual.partition("## Replace a damaged copy\n")[2].partition("\n#")[0]
-    repair = "\n".join(re.findall(r"(?m)^    (.+)$", section)).replace("node1", host)
-    assert repair
+    repair = "\n".join(re.findall(r"(?m)^    (.+)$", section))
+    assert "VHOST QUEUE rabbit@HOST" in repair
+    repair = repair.replace("VHOST QUEUE rabbit@HOST", f"orders intake-1 rabbit@{host}")
     site.ask(host, END_COPY)
     try:
         assert "leadership" not in site.ask(host, "sudo -u rabbitmq /usr/local/lib/freehold/rabbitmq-spread")

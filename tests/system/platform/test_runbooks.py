@@ -48,7 +48,7 @@ def filled(site: Site, command: str) -> str:
 def test_a_command_works_on_a_host(site: Site, command: str) -> None:
     script, shell = filled(site, command), "bash"
     if command.startswith("etcdctl"):
-        reference = (ROOT / "docs/reference/postgresql.md").read_text(encoding="utf-8")
+        reference = (ROOT / "docs/reference/stores.md").read_text(encoding="utf-8")
         access = "\n".join(re.findall(r"export ETCDCTL.+", reference))
         script, shell = f"{access.replace('PASSWORD', site.secret('etcd_root_password'))}\n{script}", "sudo bash"
     harmless = next((status for words, status in HARMLESS.items() if re.search(words, command)), 0)

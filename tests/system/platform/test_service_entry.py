@@ -1,4 +1,4 @@
-"""The files and commands of docs/how-to/service-entry.md work as they are written."""
+"""The files and commands of the steps in docs/reference/services.md work as they are written."""
 
 import re
 from collections.abc import Iterator
@@ -15,7 +15,7 @@ from tests.support.site import Site
 
 pytestmark = pytest.mark.slow("ten minutes", "tutorial")
 
-PAGE = Page("docs/how-to/service-entry.md")
+PAGE = Page("docs/reference/services.md")
 (ENTRY,) = (ROOT / name for name in PAGE.files(2))
 
 
