@@ -175,7 +175,7 @@ def _alerts(levels: Levels) -> Iterator[str]:
             yield f"            In the last {WORDS[burn.long]}, {share}."
             yield f"            The service level allows {allowed}."
             yield f'          dashboard: "{{{{ $externalLabels.grafana }}}}/d/{DASHBOARD}"'
-            yield f"          runbook: docs/runbooks/{objective.alert}Burns.md"
+            yield f"          runbook: app/docs/runbooks.md#{(objective.alert + burn.suffix).lower()}"
 
 
 def table(levels: Levels) -> str:

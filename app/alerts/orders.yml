@@ -25,7 +25,7 @@ groups:
             A worker on {{ $labels.instance }} waits for the database and processes no orders
             (orders_worker_paused is {{ $value }}).
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-replicas?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/OrdersWorkerPaused.md
+          runbook: app/docs/runbooks.md#ordersworkerpaused
       - alert: OrdersEventsLate
         expr: max by (instance, zone, service, replica) (orders_outbox_age_seconds) > 60
         for: 2m
@@ -33,7 +33,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the oldest unpublished event is {{ $value | humanizeDuration }} old."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-orders"
-          runbook: docs/runbooks/OrdersEventsLate.md
+          runbook: app/docs/runbooks.md#orderseventslate
       - alert: OrdersWebhooksLate
         expr: max by (instance, zone, service, replica) (orders_webhook_due_age_seconds) > 300
         for: 5m
@@ -41,7 +41,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: a webhook has been due for {{ $value | humanizeDuration }}."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-orders"
-          runbook: docs/runbooks/OrdersWebhooksLate.md
+          runbook: app/docs/runbooks.md#orderswebhookslate
       - alert: RabbitmqQueueWithoutConsumer
         expr: queue:consumers:max{queue=~"intake-[0-9]+"} == 0
         for: 1m
@@ -49,7 +49,7 @@ groups:
         annotations:
           summary: "The queue {{ $labels.queue }} has {{ $value }} consumers, so its messages wait."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-rabbitmq"
-          runbook: docs/runbooks/RabbitmqQueueWithoutConsumer.md
+          runbook: app/docs/runbooks.md#rabbitmqqueuewithoutconsumer
       - alert: RabbitmqQueueLong
         expr: queue:messages:max{queue=~"intake-[0-9]+"} > 10000
         for: 1m
@@ -57,4 +57,4 @@ groups:
         annotations:
           summary: "{{ $value }} messages wait in the queue {{ $labels.queue }}."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-rabbitmq"
-          runbook: docs/runbooks/RabbitmqQueueLong.md
+          runbook: app/docs/runbooks.md#rabbitmqqueuelong

@@ -73,7 +73,7 @@ groups:
             In the last hour, {{ $value | humanizePercentage }} of the requests got a 5xx error.
             The service level allows 0.05%.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-slo"
-          runbook: docs/runbooks/OrdersAvailabilityBurns.md
+          runbook: app/docs/runbooks.md#ordersavailabilityburnsfast
       - alert: OrdersAvailabilityBurnsSlow
         expr: >-
           slo:errors:ratio_rate6h{slo="availability"} > 0.003
@@ -86,7 +86,7 @@ groups:
             In the last 6 hours, {{ $value | humanizePercentage }} of the requests got a 5xx error.
             The service level allows 0.05%.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-slo"
-          runbook: docs/runbooks/OrdersAvailabilityBurns.md
+          runbook: app/docs/runbooks.md#ordersavailabilityburnsslow
       - alert: OrdersAvailabilityBurnsForDays
         expr: >-
           slo:errors:ratio_rate3d{slo="availability"} > 0.0005
@@ -99,7 +99,7 @@ groups:
             In the last 3 days, {{ $value | humanizePercentage }} of the requests got a 5xx error.
             The service level allows 0.05%.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-slo"
-          runbook: docs/runbooks/OrdersAvailabilityBurns.md
+          runbook: app/docs/runbooks.md#ordersavailabilityburnsfordays
       - alert: OrdersLatencyBurnsFast
         expr: >-
           slo:errors:ratio_rate1h{slo="latency"} > 0.144
@@ -112,7 +112,7 @@ groups:
             In the last hour, {{ $value | humanizePercentage }} of the requests took longer than 100 ms.
             The service level allows 1%.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-slo"
-          runbook: docs/runbooks/OrdersLatencyBurns.md
+          runbook: app/docs/runbooks.md#orderslatencyburnsfast
       - alert: OrdersLatencyBurnsSlow
         expr: >-
           slo:errors:ratio_rate6h{slo="latency"} > 0.06
@@ -125,7 +125,7 @@ groups:
             In the last 6 hours, {{ $value | humanizePercentage }} of the requests took longer than 100 ms.
             The service level allows 1%.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-slo"
-          runbook: docs/runbooks/OrdersLatencyBurns.md
+          runbook: app/docs/runbooks.md#orderslatencyburnsslow
       - alert: OrdersLatencyBurnsForDays
         expr: >-
           slo:errors:ratio_rate3d{slo="latency"} > 0.01
@@ -138,7 +138,7 @@ groups:
             In the last 3 days, {{ $value | humanizePercentage }} of the requests took longer than 100 ms.
             The service level allows 1%.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-slo"
-          runbook: docs/runbooks/OrdersLatencyBurns.md
+          runbook: app/docs/runbooks.md#orderslatencyburnsfordays
       - alert: OrdersSettlementBurnsFast
         expr: >-
           slo:errors:ratio_rate1h{slo="settlement"} > 0.144
@@ -151,7 +151,7 @@ groups:
             In the last hour, {{ $value | humanizePercentage }} of the orders took longer than a second to process.
             The service level allows 1%.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-slo"
-          runbook: docs/runbooks/OrdersSettlementBurns.md
+          runbook: app/docs/runbooks.md#orderssettlementburnsfast
       - alert: OrdersSettlementBurnsSlow
         expr: >-
           slo:errors:ratio_rate6h{slo="settlement"} > 0.06
@@ -164,7 +164,7 @@ groups:
             In the last 6 hours, {{ $value | humanizePercentage }} of the orders took longer than a second to process.
             The service level allows 1%.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-slo"
-          runbook: docs/runbooks/OrdersSettlementBurns.md
+          runbook: app/docs/runbooks.md#orderssettlementburnsslow
       - alert: OrdersSettlementBurnsForDays
         expr: >-
           slo:errors:ratio_rate3d{slo="settlement"} > 0.01
@@ -177,4 +177,4 @@ groups:
             In the last 3 days, {{ $value | humanizePercentage }} of the orders took longer than a second to process.
             The service level allows 1%.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-slo"
-          runbook: docs/runbooks/OrdersSettlementBurns.md
+          runbook: app/docs/runbooks.md#orderssettlementburnsfordays

@@ -212,7 +212,9 @@ class Valkey:
         if len(primaries) == 1:
             return primaries[0]
         if any(state.get("master_host") != NOBODY for state in states.values()):
-            raise ValkeyError("It has data, but no Sentinel knows its primary. See docs/runbooks/ValkeyNoPrimary.md.")
+            raise ValkeyError(
+                "It has data, but no Sentinel knows its primary. See docs/runbooks/valkey.md#valkeynoprimary."
+            )
         first = self._addresses[int(self._valkey["number"]) % len(self._addresses)]
         with self._server(first) as server:
             self._follow(server, first)

@@ -21,7 +21,7 @@ tests:
           - exp_labels: {severity: warning, part: database, place: offsite}
             exp_annotations:
               dashboard: /d/freehold-postgresql
-              runbook: docs/runbooks/BackupOld.md
+              runbook: docs/runbooks/backups.md#backupold
               summary: No backup of database has reached the place offsite for 3h 0m 0s.
   - name: "BackupUntested: two nights without a test"
     interval: 5m
@@ -35,7 +35,7 @@ tests:
           - exp_labels: {severity: warning, part: test, place: buckets}
             exp_annotations:
               dashboard: /d/freehold-postgresql
-              runbook: docs/runbooks/BackupUntested.md
+              runbook: docs/runbooks/backups.md#backupuntested
               summary: No restore from the place buckets has worked for 2d 1h 0m 0s.
   - name: "BackupWalWaits: a place is down"
     interval: 5m
@@ -49,7 +49,7 @@ tests:
           - exp_labels: {severity: critical, instance: data1, zone: a}
             exp_annotations:
               dashboard: /d/freehold-postgresql
-              runbook: docs/runbooks/BackupWalWaits.md
+              runbook: docs/runbooks/backups.md#backupwalwaits
               summary: "data1: WAL has waited 15m 0s for the archive."
   - name: "BucketCopiesMissing: one host cannot send its objects"
     interval: 5m
@@ -64,7 +64,7 @@ tests:
           - exp_labels: {severity: warning}
             exp_annotations:
               dashboard: /d/freehold-hosts
-              runbook: docs/runbooks/BucketCopiesMissing.md
+              runbook: docs/runbooks/backups.md#bucketcopiesmissing
               summary: For 25m 0s, not every data host has had a copy of every object.
   - name: "BucketFull: only a bucket with a quota"
     interval: 5m
@@ -80,5 +80,5 @@ tests:
           - exp_labels: {severity: warning, bucket: pictures}
             exp_annotations:
               dashboard: /d/freehold-hosts
-              runbook: docs/runbooks/BucketFull.md
+              runbook: docs/runbooks/backups.md#bucketfull
               summary: The bucket pictures uses 95% of its quota.

@@ -20,7 +20,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-etcd?var-host=data1"
-              runbook: "docs/runbooks/EtcdNoLeader.md"
+              runbook: "docs/runbooks/etcd.md#etcdnoleader"
               summary: "etcd on data1 has no leader (etcd_server_has_leader is 0)."
   - name: "EtcdNoLeader: not yet"
     interval: 15s
@@ -47,7 +47,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-etcd?var-host=data1"
-              runbook: "docs/runbooks/EtcdSlowDisk.md"
+              runbook: "docs/runbooks/etcd.md#etcdslowdisk"
               summary: "etcd on data1: one percent of the writes take longer than 1.014s to reach the disk."
   - name: "EtcdSlowDisk: not yet"
     interval: 15s
@@ -96,7 +96,7 @@ tests:
               severity: "critical"
             exp_annotations:
               dashboard: "/d/freehold-postgresql"
-              runbook: "docs/runbooks/PostgresNoPrimary.md"
+              runbook: "docs/runbooks/postgresql.md#postgresnoprimary"
               summary: "PostgreSQL has no primary (value: 0). Services cannot write."
   - name: "PostgresNoPrimary: not yet"
     interval: 15s
@@ -166,7 +166,7 @@ tests:
               severity: "critical"
             exp_annotations:
               dashboard: "/d/freehold-postgresql"
-              runbook: "docs/runbooks/PostgresNoSynchronousStandby.md"
+              runbook: "docs/runbooks/postgresql.md#postgresnosynchronousstandby"
               summary: "The PostgreSQL primary has 0 synchronous standbys. Writes wait, or are on one disk only."
   - name: "PostgresNoSynchronousStandby: not yet"
     interval: 15s
@@ -236,7 +236,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-postgresql"
-              runbook: "docs/runbooks/PostgresStandbyMissing.md"
+              runbook: "docs/runbooks/postgresql.md#postgresstandbymissing"
               summary: "A PostgreSQL standby does not follow the primary. Servers in the cluster: 1."
   - name: "PostgresStandbyMissing: not yet"
     interval: 15s
@@ -304,7 +304,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-postgresql"
-              runbook: "docs/runbooks/PostgresStandbyMissing.md"
+              runbook: "docs/runbooks/postgresql.md#postgresstandbymissing"
               summary: "A PostgreSQL standby does not follow the primary. Servers in the cluster: 2."
   - name: "PatroniWithoutEtcd: one host cannot use etcd, which has a leader"
     interval: 15s
@@ -325,7 +325,7 @@ tests:
               zone: "c"
             exp_annotations:
               dashboard: "/d/freehold-postgresql"
-              runbook: "docs/runbooks/PatroniWithoutEtcd.md"
+              runbook: "docs/runbooks/postgresql.md#patroniwithoutetcd"
               summary: "Patroni on data3 has had no answer from etcd for 5m 0s. Failover does not work on this host."
   - name: "PatroniWithoutEtcd: etcd has no leader, which EtcdNoLeader reports"
     interval: 15s
@@ -353,7 +353,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-postgresql"
-              runbook: "docs/runbooks/PostgresStandbyMissing.md"
+              runbook: "docs/runbooks/postgresql.md#postgresstandbymissing"
               summary: "A PostgreSQL standby does not follow the primary. Servers in the cluster: 1."
   - name: "PostgresReplicationLag: 32 MiB behind"
     interval: 15s
@@ -393,7 +393,7 @@ tests:
               zone: "b"
             exp_annotations:
               dashboard: "/d/freehold-postgresql?var-host=data2"
-              runbook: "docs/runbooks/PostgresReplicationLag.md"
+              runbook: "docs/runbooks/postgresql.md#postgresreplicationlag"
               summary: "data2 is 32MiB behind the PostgreSQL primary."
   - name: "PostgresReplicationLag: not yet"
     interval: 15s
@@ -442,7 +442,7 @@ tests:
               vhost: "orders"
             exp_annotations:
               dashboard: "/d/freehold-rabbitmq"
-              runbook: "docs/runbooks/RabbitmqQueueWithoutConsumer.md"
+              runbook: "app/docs/runbooks.md#rabbitmqqueuewithoutconsumer"
               summary: "The queue intake-1 has 0 consumers, so its messages wait."
   - name: "RabbitmqQueueWithoutConsumer: not yet"
     interval: 15s
@@ -470,7 +470,7 @@ tests:
               vhost: "orders"
             exp_annotations:
               dashboard: "/d/freehold-rabbitmq"
-              runbook: "docs/runbooks/RabbitmqQueueLong.md"
+              runbook: "app/docs/runbooks.md#rabbitmqqueuelong"
               summary: "20000 messages wait in the queue intake-1."
   - name: "RabbitmqQueueLong: not yet"
     interval: 15s
@@ -496,7 +496,7 @@ tests:
               vhost: "orders"
             exp_annotations:
               dashboard: "/d/freehold-rabbitmq"
-              runbook: "docs/runbooks/RabbitmqDeadLetters.md"
+              runbook: "docs/runbooks/rabbitmq.md#rabbitmqdeadletters"
               summary: "Messages in the queue intake-dead: 1. The workers could not process them."
   - name: "RabbitmqDeadLetters: not yet"
     interval: 15s
@@ -523,7 +523,7 @@ tests:
               severity: "critical"
             exp_annotations:
               dashboard: "/d/freehold-rabbitmq?var-host=data1"
-              runbook: "docs/runbooks/RabbitmqAlarm.md"
+              runbook: "docs/runbooks/rabbitmq.md#rabbitmqalarm"
               summary: "RabbitMQ on data1 accepts no messages. It has reached its limit for memory, disk or open files (value: 1)."
   - name: "RabbitmqAlarm: not yet"
     interval: 15s
@@ -558,7 +558,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-rabbitmq?var-host=data1"
-              runbook: "docs/runbooks/RabbitmqPartition.md"
+              runbook: "docs/runbooks/rabbitmq.md#rabbitmqpartition"
               summary: "RabbitMQ on data1 cannot reach 1 of the other brokers, although they run. The cluster is split."
           - exp_labels:
               instance: "data2"
@@ -566,7 +566,7 @@ tests:
               zone: "b"
             exp_annotations:
               dashboard: "/d/freehold-rabbitmq?var-host=data2"
-              runbook: "docs/runbooks/RabbitmqPartition.md"
+              runbook: "docs/runbooks/rabbitmq.md#rabbitmqpartition"
               summary: "RabbitMQ on data2 cannot reach 1 of the other brokers, although they run. The cluster is split."
   - name: "RabbitmqPartition: two brokers cannot reach each other"
     interval: 15s
@@ -593,7 +593,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-rabbitmq?var-host=data1"
-              runbook: "docs/runbooks/RabbitmqPartition.md"
+              runbook: "docs/runbooks/rabbitmq.md#rabbitmqpartition"
               summary: "RabbitMQ on data1 cannot reach 1 of the other brokers, although they run. The cluster is split."
           - exp_labels:
               instance: "data2"
@@ -601,7 +601,7 @@ tests:
               zone: "b"
             exp_annotations:
               dashboard: "/d/freehold-rabbitmq?var-host=data2"
-              runbook: "docs/runbooks/RabbitmqPartition.md"
+              runbook: "docs/runbooks/rabbitmq.md#rabbitmqpartition"
               summary: "RabbitMQ on data2 cannot reach 1 of the other brokers, although they run. The cluster is split."
   - name: "RabbitmqPartition: the third broker's host is down"
     interval: 15s
@@ -671,7 +671,7 @@ tests:
             exp_annotations:
               summary: "The queue intake-1 in orders has no leader, so it accepts and delivers no messages. Running copies: 1."
               dashboard: "/d/freehold-rabbitmq"
-              runbook: "docs/runbooks/RabbitmqNoLeader.md"
+              runbook: "docs/runbooks/rabbitmq.md#rabbitmqnoleader"
   - name: "RabbitmqNoLeader: the leader's broker is down, and no other takes over"
     interval: 15s
     input_series:
@@ -686,7 +686,7 @@ tests:
             exp_annotations:
               summary: "The queue intake-1 in orders has no leader, so it accepts and delivers no messages. Running copies: 1."
               dashboard: "/d/freehold-rabbitmq"
-              runbook: "docs/runbooks/RabbitmqNoLeader.md"
+              runbook: "docs/runbooks/rabbitmq.md#rabbitmqnoleader"
   - name: "RabbitmqNoLeader: the lead moves, and a classic queue is idle"
     interval: 15s
     input_series:
@@ -743,7 +743,7 @@ tests:
             exp_annotations:
               summary: "The queue intake-1 in orders lacks a copy on a running broker. Copies left: 2."
               dashboard: "/d/freehold-rabbitmq"
-              runbook: "docs/runbooks/RabbitmqCopyMissing.md"
+              runbook: "docs/runbooks/rabbitmq.md#rabbitmqcopymissing"
   - name: "RabbitmqCopyMissing: the third broker is down"
     interval: 15s
     input_series:
@@ -773,7 +773,7 @@ tests:
             exp_annotations:
               summary: "The copy of the queue intake-1 in orders on data1 is minutes behind the others, at entry 770."
               dashboard: "/d/freehold-rabbitmq"
-              runbook: "docs/runbooks/RabbitmqCopyBehind.md"
+              runbook: "docs/runbooks/rabbitmq.md#rabbitmqcopybehind"
   - name: "RabbitmqCopyBehind: a busy queue is scraped at different moments, and another is idle"
     interval: 15s
     input_series:
@@ -807,7 +807,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-rabbitmq?var-host=data1"
-              runbook: "docs/runbooks/RabbitmqConnectionsFull.md"
+              runbook: "docs/runbooks/rabbitmq.md#rabbitmqconnectionsfull"
               summary: "RabbitMQ on data1 uses 85% of the connections and files that it may open."
   - name: "RabbitmqConnectionsFull: not yet"
     interval: 15s
@@ -839,7 +839,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-postgresql?var-host=data1"
-              runbook: "docs/runbooks/PostgresConnectionsFull.md"
+              runbook: "docs/runbooks/postgresql.md#postgresconnectionsfull"
               summary: "PostgreSQL on data1 uses 85% of the connections that it allows."
   - name: "PostgresConnectionsFull: not yet"
     interval: 15s
@@ -872,7 +872,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-pgbouncer?var-host=data1"
-              runbook: "docs/runbooks/PgbouncerConnectionsFull.md"
+              runbook: "docs/runbooks/postgresql.md#pgbouncerconnectionsfull"
               summary: "PgBouncer on data1 uses 85% of the client connections that it allows."
   - name: "PgbouncerConnectionsFull: not yet"
     interval: 15s
@@ -900,7 +900,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-postgresql?var-host=data1"
-              runbook: "docs/runbooks/PostgresLongTransaction.md"
+              runbook: "docs/runbooks/postgresql.md#postgreslongtransaction"
               summary: "A transaction on data1 has been open for 11m 0s. Until it ends, PostgreSQL cannot remove dead rows."
   - name: "PostgresLongTransaction: not yet"
     interval: 15s
@@ -925,7 +925,7 @@ tests:
               severity: "critical"
             exp_annotations:
               dashboard: "/d/freehold-postgresql"
-              runbook: "docs/runbooks/PostgresWraparound.md"
+              runbook: "docs/runbooks/postgresql.md#postgreswraparound"
               summary: "The database orders has used 1.1G transaction numbers since its last freeze. At 2.1G it accepts no more writes."
   - name: "PostgresWraparound: not yet"
     interval: 15s
@@ -952,7 +952,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-pgbouncer?var-host=data1"
-              runbook: "docs/runbooks/PgbouncerClientsWait.md"
+              runbook: "docs/runbooks/postgresql.md#pgbouncerclientswait"
               summary: "PgBouncer on data1: 3 clients wait for a connection to the database orders."
   - name: "PgbouncerClientsWait: not yet"
     interval: 15s
@@ -981,7 +981,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-valkey?var-host=data1"
-              runbook: "docs/runbooks/ValkeyDown.md"
+              runbook: "docs/runbooks/valkey.md#valkeydown"
               summary: "Valkey on data1, port 7000 (cluster sessions), does not answer (redis_up is 0)."
   - name: "ValkeyDown: not yet"
     interval: 15s
@@ -1012,7 +1012,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-valkey?var-host=data1"
-              runbook: "docs/runbooks/ValkeyMemoryFull.md"
+              runbook: "docs/runbooks/valkey.md#valkeymemoryfull"
               summary: "Valkey on data1, port 7000 (cluster sessions), uses 81% of its memory."
   - name: "ValkeyMemoryFull: not yet"
     interval: 15s
@@ -1047,7 +1047,7 @@ tests:
               severity: "critical"
             exp_annotations:
               dashboard: "/d/freehold-valkey"
-              runbook: "docs/runbooks/ValkeyNoPrimary.md"
+              runbook: "docs/runbooks/valkey.md#valkeynoprimary"
               summary: "None of the 3 servers of the Valkey store-shop is a primary with a replica."
   - name: "ValkeyNoPrimary: not yet"
     interval: 15s
@@ -1084,7 +1084,7 @@ tests:
               severity: "critical"
             exp_annotations:
               dashboard: "/d/freehold-valkey"
-              runbook: "docs/runbooks/ValkeySlotsUncovered.md"
+              runbook: "docs/runbooks/valkey.md#valkeyslotsuncovered"
               summary: "Only 10923 of the 16384 slots of the Valkey cluster sessions have a primary."
   - name: "ValkeySlotsUncovered: not yet"
     interval: 15s
@@ -1115,7 +1115,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-valkey?var-host=data1"
-              runbook: "docs/runbooks/ValkeyPrimariesTogether.md"
+              runbook: "docs/runbooks/valkey.md#valkeyprimariestogether"
               summary: "data1 has 2 primaries of the Valkey cluster sessions. If the host fails, they all fail at once."
   - name: "ValkeyPrimariesTogether: another host is down, so there is no other place"
     interval: 15s
@@ -1152,7 +1152,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-valkey?var-host=data1"
-              runbook: "docs/runbooks/ValkeyPrimariesTogether.md"
+              runbook: "docs/runbooks/valkey.md#valkeyprimariestogether"
               summary: "data1 has 2 primaries of the Valkey cluster sessions. If the host fails, they all fail at once."
   - name: "ValkeyPrimariesTogether: the primary restarted while this Prometheus was down"
     interval: 15s
@@ -1193,5 +1193,5 @@ tests:
           - exp_labels: {instance: data1, severity: warning}
             exp_annotations:
               dashboard: /d/freehold-etcd?var-host=data1
-              runbook: docs/runbooks/EtcdNearlyFull.md
+              runbook: docs/runbooks/etcd.md#etcdnearlyfull
               summary: etcd on data1 uses 85% of its quota.

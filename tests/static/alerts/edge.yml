@@ -37,7 +37,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-edge"
-              runbook: "docs/runbooks/HaproxyServerDown.md"
+              runbook: "docs/runbooks/edge.md#haproxyserverdown"
               summary: "Health checks of app1 fail. HAProxy backends that send it no requests: 1."
   - name: "HaproxyServerDown: not yet"
     interval: 15s
@@ -133,7 +133,7 @@ tests:
           - exp_labels: {instance: "app2", server: "app2", severity: "warning"}
             exp_annotations:
               dashboard: "/d/freehold-edge"
-              runbook: "docs/runbooks/HaproxyServerDown.md"
+              runbook: "docs/runbooks/edge.md#haproxyserverdown"
               summary: "Health checks of app2 fail. HAProxy backends that send it no requests: 1."
   - name: "HaproxyServerDown: a host gets its first replica, which does not start"
     interval: 15s
@@ -158,7 +158,7 @@ tests:
           - exp_labels: {instance: "app3", server: "app3", severity: "warning"}
             exp_annotations:
               dashboard: "/d/freehold-edge"
-              runbook: "docs/runbooks/HaproxyServerDown.md"
+              runbook: "docs/runbooks/edge.md#haproxyserverdown"
               summary: "Health checks of app3 fail. HAProxy backends that send it no requests: 1."
   - name: "HaproxyServerDown: a host without a replica of one service, whose replica of another is down"
     interval: 15s
@@ -182,7 +182,7 @@ tests:
           - exp_labels: {instance: "app3", server: "app3", severity: "warning"}
             exp_annotations:
               dashboard: "/d/freehold-edge"
-              runbook: "docs/runbooks/HaproxyServerDown.md"
+              runbook: "docs/runbooks/edge.md#haproxyserverdown"
               summary: "Health checks of app3 fail. HAProxy backends that send it no requests: 2."
   - name: "HaproxyServerDown: a service with a fixed number of replicas on each host reports no number"
     interval: 15s
@@ -202,7 +202,7 @@ tests:
           - exp_labels: {instance: "app2", server: "app2", severity: "warning"}
             exp_annotations:
               dashboard: "/d/freehold-edge"
-              runbook: "docs/runbooks/HaproxyServerDown.md"
+              runbook: "docs/runbooks/edge.md#haproxyserverdown"
               summary: "Health checks of app2 fail. HAProxy backends that send it no requests: 1."
   - name: "HaproxyServerDown: hosts that do not run a service are not in its backend"
     interval: 15s
@@ -232,7 +232,7 @@ tests:
           - exp_labels: {instance: "app3", server: "app3", severity: "warning"}
             exp_annotations:
               dashboard: "/d/freehold-edge"
-              runbook: "docs/runbooks/HaproxyServerDown.md"
+              runbook: "docs/runbooks/edge.md#haproxyserverdown"
               summary: "Health checks of app3 fail. HAProxy backends that send it no requests: 1."
   - name: "HaproxyConnectionsFull: 3,400 of 4,000"
     interval: 15s
@@ -252,7 +252,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-edge?var-host=edge1"
-              runbook: "docs/runbooks/HaproxyConnectionsFull.md"
+              runbook: "docs/runbooks/edge.md#haproxyconnectionsfull"
               summary: "HAProxy on edge1 uses 85% of the connections that it allows."
   - name: "HaproxyConnectionsFull: one port, while the process has room"
     interval: 15s
@@ -277,7 +277,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-edge?var-host=edge1"
-              runbook: "docs/runbooks/HaproxyConnectionsFull.md"
+              runbook: "docs/runbooks/edge.md#haproxyconnectionsfull"
               summary: "HAProxy on edge1 uses 90% of the connections that it allows for mqtt_tcp."
   - name: "HaproxyConnectionsFull: not yet"
     interval: 15s
@@ -307,7 +307,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-edge?var-host=ops1"
-              runbook: "docs/runbooks/ProbeFails.md"
+              runbook: "docs/runbooks/edge.md#probefails"
               summary: "A test request from ops1 to https://10.0.0.1/ fails, so users may get no answer (probe_success is 0)."
   - name: "ProbeFails: not yet"
     interval: 15s
@@ -332,7 +332,7 @@ tests:
               url: "https://10.0.0.1/"
             exp_annotations:
               dashboard: "/d/freehold-edge"
-              runbook: "docs/runbooks/CertificateEndsSoon.md"
+              runbook: "docs/runbooks/certificates.md#certificateendssoon"
               summary: "The certificate that users see at https://10.0.0.1/ expires in 10d 0h 0m 0s."
   - name: "CertificateEndsSoon: one for connections between hosts"
     interval: 15s
@@ -352,7 +352,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-edge"
-              runbook: "docs/runbooks/CertificateEndsSoon.md"
+              runbook: "docs/runbooks/certificates.md#certificateendssoon"
               summary: "data1: the certificate patroni expires in 10d 0h 0m 0s."
   - name: "CertificateEndsSoon: the file is new, but a port still uses the previous one"
     interval: 15s
@@ -368,7 +368,7 @@ tests:
           - exp_labels: {certificate: "patroni", instance: "data1", severity: "warning", zone: "a"}
             exp_annotations:
               dashboard: "/d/freehold-edge"
-              runbook: "docs/runbooks/CertificateEndsSoon.md"
+              runbook: "docs/runbooks/certificates.md#certificateendssoon"
               summary: "data1: the certificate patroni expires in 10d 0h 0m 0s."
   - name: "CertificateEndsSoon: one for connections between hosts, not yet"
     interval: 15s
@@ -403,7 +403,7 @@ tests:
           - exp_labels: {certificate: "public", instance: "edge2", severity: "warning", zone: "b"}
             exp_annotations:
               dashboard: "/d/freehold-edge"
-              runbook: "docs/runbooks/CertificateEndsSoon.md"
+              runbook: "docs/runbooks/certificates.md#certificateendssoon"
               summary: "edge2: the certificate public expires in 10d 0h 0m 0s."
 
   - name: "PublicCertificateMissing: on one host, while another got it at its second check"
@@ -423,7 +423,7 @@ tests:
           - exp_labels: {instance: "edge2", job: "node", severity: "critical", zone: "b"}
             exp_annotations:
               dashboard: "/d/freehold-edge?var-host=edge2"
-              runbook: "docs/runbooks/PublicCertificateMissing.md"
+              runbook: "docs/runbooks/certificates.md#publiccertificatemissing"
               summary: "edge2 has no valid public certificate for 2 of the site's names, so browsers warn its users."
 
   - name: "CertificateEndsInDays: in four days, but not in six"
@@ -440,7 +440,7 @@ tests:
           - exp_labels: {certificate: "patroni", instance: "data1", severity: "critical", zone: "a"}
             exp_annotations:
               dashboard: "/d/freehold-edge"
-              runbook: "docs/runbooks/CertificateEndsSoon.md"
+              runbook: "docs/runbooks/certificates.md#certificateendsindays"
               summary: "data1: the certificate patroni expires in 4d 0h 0m 0s."
 
   - name: "CertificateEndsInDays: not yet"
@@ -470,7 +470,7 @@ tests:
               state: "UP"
             exp_annotations:
               dashboard: "/d/freehold-edge?var-host=edge1"
-              runbook: "docs/runbooks/WafDown.md"
+              runbook: "docs/runbooks/edge.md#wafdown"
               summary: "The WAF on edge1 does not answer (0 servers are up), so requests that it must inspect fail."
   - name: "WafDown: it answers"
     interval: 15s
@@ -496,7 +496,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-edge"
-              runbook: "docs/runbooks/WafBlocksMany.md"
+              runbook: "docs/runbooks/edge.md#wafblocksmany"
               summary: "The WAF blocks 6 requests a second, which is more than 5 % of all."
   - name: "WafBlocksMany: 4 % of the requests"
     interval: 15s
@@ -524,7 +524,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-edge"
-              runbook: "docs/runbooks/LimitsRefuseMany.md"
+              runbook: "docs/runbooks/edge.md#limitsrefusemany"
               summary: "Limits refuse 6 requests a second, which is more than 5 % of all."
   - name: "LimitsRefuseMany: 4 % of the requests"
     interval: 15s
@@ -555,7 +555,7 @@ tests:
               state: "UP"
             exp_annotations:
               dashboard: "/d/freehold-edge?var-host=edge1"
-              runbook: "docs/runbooks/CacheDown.md"
+              runbook: "docs/runbooks/edge.md#cachedown"
               summary: "The cache on edge1 does not answer (0 servers are up), so the services get all its requests."
   - name: "CacheDown: during a restart"
     interval: 15s
@@ -584,7 +584,7 @@ tests:
               state: "UP"
             exp_annotations:
               dashboard: "/d/freehold-edge?var-host=edge1"
-              runbook: "docs/runbooks/DnsDown.md"
+              runbook: "docs/runbooks/edge.md#dnsdown"
               summary: "The name server on edge1 does not answer (0 servers are up), so some users wait for another one."
   - name: "DnsDown: during a restart"
     interval: 15s
@@ -610,7 +610,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-edge?var-host=edge1"
-              runbook: "docs/runbooks/BgpSessionDown.md"
+              runbook: "docs/runbooks/edge.md#bgpsessiondown"
               summary: "edge1 has 0 BGP sessions with 192.0.2.1, so it gets no users from there."
   - name: "BgpSessionDown: during a restart"
     interval: 15s

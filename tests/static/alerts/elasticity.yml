@@ -18,7 +18,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-autoscaling"
-              runbook: "docs/runbooks/AutoscalerMissing.md"
+              runbook: "docs/runbooks/autoscaler.md#autoscalermissing"
               summary: "None of the 2 autoscalers is active. Services keep their number of replicas, whatever the load."
   - name: "AutoscalerMissing: the active one has failed and the other does not take over"
     interval: 15s
@@ -36,7 +36,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-autoscaling"
-              runbook: "docs/runbooks/AutoscalerMissing.md"
+              runbook: "docs/runbooks/autoscaler.md#autoscalermissing"
               summary: "None of the 2 autoscalers is active. Services keep their number of replicas, whatever the load."
   - name: "AutoscalerMissing: the other one takes over"
     interval: 15s
@@ -71,7 +71,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-autoscaling"
-              runbook: "docs/runbooks/AutoscalerFails.md"
+              runbook: "docs/runbooks/autoscaler.md#autoscalerfails"
               summary: "The autoscaler on ops1 failed 80 times within 5 minutes. Kind of failure: prometheus."
   - name: "AutoscalerFails: a short time without etcd, as during an election"
     interval: 15s
@@ -97,7 +97,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-autoscaling"
-              runbook: "docs/runbooks/ReplicasMissing.md"
+              runbook: "docs/runbooks/services.md#replicasmissing"
               summary: "Missing replicas of the service orders-api: 2."
   - name: "ReplicasMissing: one singleton runs on a host, and another on none"
     interval: 15s
@@ -117,7 +117,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-autoscaling"
-              runbook: "docs/runbooks/ReplicasMissing.md"
+              runbook: "docs/runbooks/services.md#replicasmissing"
               summary: "Missing replicas of the service beat: 1."
   - name: "ReplicasMissing: new replicas become ready, surplus ones are removed"
     interval: 15s
@@ -147,7 +147,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-autoscaling"
-              runbook: "docs/runbooks/ReplicasAtMost.md"
+              runbook: "docs/runbooks/services.md#replicasatmost"
               summary: "orders-api needs 8 replicas, more than its policy allows."
   - name: "ReplicasAtMost: as many as allowed, and a short peak above"
     interval: 15s
@@ -173,7 +173,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-autoscaling"
-              runbook: "docs/runbooks/HostsMissing.md"
+              runbook: "docs/runbooks/autoscaler.md#hostsmissing"
               summary: "Missing hosts in the tier app: 1."
   - name: "HostsMissing: all hosts are down"
     interval: 15s
@@ -189,7 +189,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-autoscaling"
-              runbook: "docs/runbooks/HostsMissing.md"
+              runbook: "docs/runbooks/autoscaler.md#hostsmissing"
               summary: "Missing hosts in the tier app: 3."
   - name: "HostsMissing: one is added, and later there is one more than needed"
     interval: 15s
@@ -215,7 +215,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-autoscaling"
-              runbook: "docs/runbooks/HostsLeft.md"
+              runbook: "docs/runbooks/autoscaler.md#hostsleft"
               summary: "Hosts that the tier app no longer needs: 1."
   - name: "HostsLeft: one is removed after some minutes"
     interval: 15s
@@ -240,7 +240,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-autoscaling"
-              runbook: "docs/runbooks/HostsAtMost.md"
+              runbook: "docs/runbooks/autoscaler.md#hostsatmost"
               summary: "The tier app needs 5 hosts, more than its policy allows."
   - name: "HostsAtMost: as many as allowed, and a short peak above"
     interval: 15s
@@ -264,7 +264,7 @@ tests:
           - exp_labels: {service: shop, schedule: report, severity: warning}
             exp_annotations:
               dashboard: /d/freehold-service
-              runbook: docs/runbooks/ScheduleFails.md
+              runbook: docs/runbooks/services.md#schedulefails
               summary: "The last run of the schedule report of shop failed (hosts that report it: 2)."
       - {eval_time: 8m, alertname: ScheduleFails, exp_alerts: []}
   - name: "TaskTakesNoMessages: one host is enough"
@@ -280,5 +280,5 @@ tests:
           - exp_labels: {service: thumbs, queue: up, severity: warning}
             exp_annotations:
               dashboard: /d/freehold-rabbitmq
-              runbook: docs/runbooks/TaskTakesNoMessages.md
+              runbook: docs/runbooks/services.md#tasktakesnomessages
               summary: "0 hosts read the queue up of the task thumbs."

@@ -18,7 +18,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-hosts?var-host=edge1"
-              runbook: "docs/runbooks/HostDown.md"
+              runbook: "docs/runbooks/hosts.md#hostdown"
               summary: "edge1 (zone a) is down: nothing on it answers Prometheus (up is 0)."
   - name: "HostDown: not yet"
     interval: 15s
@@ -44,7 +44,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-hosts?var-host=edge1"
-              runbook: "docs/runbooks/TargetDown.md"
+              runbook: "docs/runbooks/hosts.md#targetdown"
               summary: "node on edge1 does not answer Prometheus (up is 0)."
   - name: "TargetDown: not yet"
     interval: 15s
@@ -69,7 +69,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-hosts?var-host=edge1"
-              runbook: "docs/runbooks/HostDown.md"
+              runbook: "docs/runbooks/hosts.md#hostdown"
               summary: "edge1 (zone a) is down: nothing on it answers Prometheus (up is 0)."
       - eval_time: 60s
         alertname: TargetDown
@@ -92,7 +92,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-capacity?var-host=data1"
-              runbook: "docs/runbooks/HostDiskFull.md"
+              runbook: "docs/runbooks/hosts.md#hostdiskfull"
               summary: "data1: /var/lib/postgresql is 85% full."
   - name: "HostDiskFull: not yet"
     interval: 15s
@@ -123,7 +123,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-capacity?var-host=data1"
-              runbook: "docs/runbooks/HostDiskNearlyFull.md"
+              runbook: "docs/runbooks/hosts.md#hostdisknearlyfull"
               summary: "data1: /var/lib/postgresql is 95% full."
   - name: "HostDiskNearlyFull: not yet"
     interval: 15s
@@ -151,7 +151,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-hosts?var-host=data1"
-              runbook: "docs/runbooks/HostMemoryFull.md"
+              runbook: "docs/runbooks/hosts.md#hostmemoryfull"
               summary: "data1: 90% of the memory is in use."
   - name: "HostMemoryFull: not yet"
     interval: 15s
@@ -177,7 +177,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-hosts?var-host=app1"
-              runbook: "docs/runbooks/HostCpuBusy.md"
+              runbook: "docs/runbooks/hosts.md#hostcpubusy"
               summary: "app1: the CPUs are 90% busy."
   - name: "HostCpuBusy: not yet"
     interval: 15s
@@ -202,7 +202,7 @@ tests:
           - exp_labels: {instance: node1, zone: a, unit: jaeger-bound.service, severity: warning}
             exp_annotations:
               dashboard: "/d/freehold-hosts?var-host=node1"
-              runbook: "docs/runbooks/UnitDown.md"
+              runbook: "docs/runbooks/hosts.md#unitdown"
               summary: "node1: jaeger-bound.service has failed or is stopped (unit_down is 1)."
   - name: "UnitKeepsCrashing: not for the restarts after a boot"
     interval: 1m
@@ -217,7 +217,7 @@ tests:
           - exp_labels: {instance: node1, zone: a, unit: swift.service, severity: warning}
             exp_annotations:
               dashboard: "/d/freehold-hosts?var-host=node1"
-              runbook: "docs/runbooks/UnitDown.md"
+              runbook: "docs/runbooks/hosts.md#unitkeepscrashing"
               summary: "node1: swift.service keeps crashing (restarts in 15 minutes: 2)."
   - name: "HostFiguresOld: the metrics are not updated"
     interval: 15s
@@ -234,7 +234,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-hosts?var-host=app1"
-              runbook: "docs/runbooks/HostFiguresOld.md"
+              runbook: "docs/runbooks/hosts.md#hostfiguresold"
               summary: "app1: the CPU and memory metrics are 4m 0s old."
   - name: "HostFiguresOld: the metrics are updated"
     interval: 15s
@@ -259,7 +259,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-hosts?var-host=app1"
-              runbook: "docs/runbooks/HostClockOff.md"
+              runbook: "docs/runbooks/hosts.md#hostclockoff"
               summary: "app1: the clock is off by 100ms."
   - name: "HostClockOff: not yet"
     interval: 15s
@@ -284,7 +284,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-hosts?var-host=app1"
-              runbook: "docs/runbooks/HostClockUnsynchronised.md"
+              runbook: "docs/runbooks/hosts.md#hostclockunsynchronised"
               summary: "app1: the clock follows no time server (host_clock_synchronised is 0)."
   - name: "HostClockUnsynchronised: a host that has just started and looks for a server"
     interval: 15s

@@ -15,7 +15,7 @@ tests:
           - exp_labels: {instance: data1, mountpoint: /, severity: critical, zone: a}
             exp_annotations:
               dashboard: "/d/freehold-capacity?var-host=data1"
-              runbook: "docs/runbooks/HostDiskFillsSoon.md"
+              runbook: "docs/runbooks/hosts.md#hostdiskfillssoon"
               summary: "data1: / will be full within 4 hours (forecast: -140B free)."
   - name: "HostDiskFillsSoon: fills as fast, but less than half is in use"
     interval: 1m
@@ -37,7 +37,7 @@ tests:
           - exp_labels: {instance: data1, mountpoint: /, severity: warning, zone: a}
             exp_annotations:
               dashboard: "/d/freehold-capacity?var-host=data1"
-              runbook: "docs/runbooks/HostDiskFillsInDays.md"
+              runbook: "docs/runbooks/hosts.md#hostdiskfillsindays"
               summary: "data1: / will be full within 3 days (forecast: -735B free)."
       - {eval_time: 9h, alertname: HostDiskFillsSoon, exp_alerts: []}
   - name: "An upgrade takes a tenth of the disk in 20 minutes"
@@ -77,7 +77,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-capacity?var-host=data1"
-              runbook: "docs/runbooks/HostMemoryFillsSoon.md"
+              runbook: "docs/runbooks/hosts.md#hostmemoryfillssoon"
               summary: "data1: the memory will be full within 4 hours (forecast: -260B free)."
   - name: "HostMemoryFillsSoon: grows as fast, but less than half is in use"
     interval: 1m
@@ -121,7 +121,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-capacity?var-host=data1"
-              runbook: "docs/runbooks/HostMemoryFillsInDays.md"
+              runbook: "docs/runbooks/hosts.md#hostmemoryfillsindays"
               summary: "data1: the memory will be full within 3 days (forecast: -18.75kiB free)."
   - name: "HostMemoryFillsInDays: the same as yesterday"
     interval: 1m
@@ -163,7 +163,7 @@ tests:
           - exp_labels: {certificate: "patroni", instance: "data1", port: "8008", severity: "warning", zone: "a"}
             exp_annotations:
               dashboard: "/d/freehold-hosts?var-host=data1"
-              runbook: "docs/runbooks/CertificateNotReloaded.md"
+              runbook: "docs/runbooks/certificates.md#certificatenotreloaded"
               summary: "data1: port 8008 still uses an old certificate (patroni). It expires in 29d 23h 0m 0s."
   - name: "CertificateNotReloaded: a service that the host no longer runs has no port"
     interval: 1m

@@ -20,7 +20,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-replicas?var-host=app1"
-              runbook: "docs/runbooks/OrdersWorkerPaused.md"
+              runbook: "app/docs/runbooks.md#ordersworkerpaused"
               summary: "A worker on app1 waits for the database and processes no orders (orders_worker_paused is 1)."
   - name: "OrdersWorkerPaused: not yet"
     interval: 15s
@@ -48,7 +48,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-orders"
-              runbook: "docs/runbooks/OrdersEventsLate.md"
+              runbook: "app/docs/runbooks.md#orderseventslate"
               summary: "app1: the oldest unpublished event is 5m 0s old."
   - name: "OrdersEventsLate: as long as a failover takes"
     interval: 15s
@@ -76,7 +76,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-orders"
-              runbook: "docs/runbooks/OrdersWebhooksLate.md"
+              runbook: "app/docs/runbooks.md#orderswebhookslate"
               summary: "app1: a webhook has been due for 15m 0s."
   - name: "OrdersWebhooksLate: a peak that the workers catch up with"
     interval: 15s

@@ -19,7 +19,7 @@ tests:
           - exp_labels: {severity: warning, database: shop}
             exp_annotations:
               dashboard: /d/freehold-postgresql
-              runbook: docs/runbooks/DatabaseStopped.md
+              runbook: docs/runbooks/postgresql.md#databasenearquota
               summary: The database shop uses 90% of its quota.
       - {eval_time: 7m, alertname: DatabaseStopped, exp_alerts: []}
       - eval_time: 10m
@@ -28,7 +28,7 @@ tests:
           - exp_labels: {severity: critical, database: shop}
             exp_annotations:
               dashboard: /d/freehold-postgresql
-              runbook: docs/runbooks/DatabaseStopped.md
+              runbook: docs/runbooks/postgresql.md#databasestopped
               summary: The database shop was stopped because it took too much of the disk. It has 1kiB.
       - {eval_time: 15m, alertname: DatabaseStopped, exp_alerts: []}
   - name: "BucketFull: many small objects"
@@ -46,7 +46,7 @@ tests:
           - exp_labels: {severity: warning, bucket: pictures}
             exp_annotations:
               dashboard: /d/freehold-hosts
-              runbook: docs/runbooks/BucketFull.md
+              runbook: docs/runbooks/backups.md#bucketfull
               summary: The bucket pictures uses 95% of its quota.
   - name: "RabbitmqQueueFills: by bytes or by messages, and only with a quota"
     interval: 1m
@@ -66,10 +66,10 @@ tests:
           - exp_labels: {severity: critical, vhost: shop, queue: large}
             exp_annotations:
               dashboard: /d/freehold-rabbitmq
-              runbook: docs/runbooks/RabbitmqQueueFills.md
+              runbook: docs/runbooks/rabbitmq.md#rabbitmqqueuefills
               summary: The queue large in shop uses 60% of its quota. When it is full, it refuses messages.
           - exp_labels: {severity: critical, vhost: shop, queue: many}
             exp_annotations:
               dashboard: /d/freehold-rabbitmq
-              runbook: docs/runbooks/RabbitmqQueueFills.md
+              runbook: docs/runbooks/rabbitmq.md#rabbitmqqueuefills
               summary: The queue many in shop uses 70% of its quota. When it is full, it refuses messages.

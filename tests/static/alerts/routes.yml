@@ -24,7 +24,7 @@ tests:
             exp_annotations:
               summary: "The service web is down: 0 hosts pass its health check."
               dashboard: /d/freehold-service?var-service=web
-              runbook: docs/runbooks/ServiceDown.md
+              runbook: docs/runbooks/services.md#servicedown
       - eval_time: 11m
         alertname: ServiceDown
         exp_alerts:
@@ -32,7 +32,7 @@ tests:
             exp_annotations:
               summary: "The service web is down: 0 hosts pass its health check."
               dashboard: /d/freehold-service?var-service=web
-              runbook: docs/runbooks/ServiceDown.md
+              runbook: docs/runbooks/services.md#servicedown
       - {eval_time: 12m, alertname: ServiceDown, exp_alerts: []}
       - {eval_time: 8m, alertname: ServiceErrors, exp_alerts: []}
       - {eval_time: 13m, alertname: ServiceErrors, exp_alerts: []}
@@ -50,7 +50,7 @@ tests:
             exp_annotations:
               summary: "The service web is down: 0 hosts pass its health check."
               dashboard: /d/freehold-service?var-service=web
-              runbook: docs/runbooks/ServiceDown.md
+              runbook: docs/runbooks/services.md#servicedown
   - name: "one host or one edge host fails, or the WAF"
     interval: 15s
     input_series:
@@ -91,7 +91,7 @@ tests:
             exp_annotations:
               summary: "The service web is down: 0 hosts pass its health check."
               dashboard: /d/freehold-service?var-service=web
-              runbook: docs/runbooks/ServiceDown.md
+              runbook: docs/runbooks/services.md#servicedown
       - eval_time: 45m
         alertname: ServiceDown
         exp_alerts:
@@ -99,7 +99,7 @@ tests:
             exp_annotations:
               summary: "The service web is down: 0 hosts pass its health check."
               dashboard: /d/freehold-service?var-service=web
-              runbook: docs/runbooks/ServiceDown.md
+              runbook: docs/runbooks/services.md#servicedown
   - name: "an operator has stopped a service"
     interval: 15s
     input_series:
@@ -156,7 +156,7 @@ tests:
             exp_annotations:
               summary: "In the last 15 minutes, 50% of the requests to the service web got a 5xx error."
               dashboard: /d/freehold-service?var-service=web
-              runbook: docs/runbooks/ServiceErrors.md
+              runbook: docs/runbooks/services.md#serviceerrors
   - name: "half of the requests fail for ten minutes"
     interval: 15s
     input_series:
@@ -175,7 +175,7 @@ tests:
             exp_annotations:
               summary: "In the last 15 minutes, 50% of the requests to the service web got a 5xx error."
               dashboard: /d/freehold-service?var-service=web
-              runbook: docs/runbooks/ServiceErrors.md
+              runbook: docs/runbooks/services.md#serviceerrors
       - {eval_time: 27m, alertname: ServiceErrors, exp_alerts: []}
   - name: "4 % of the requests fail"
     interval: 15s
@@ -204,7 +204,7 @@ tests:
             exp_annotations:
               summary: "In the last 15 minutes, 100% of the requests to the service web got a 5xx error."
               dashboard: /d/freehold-service?var-service=web
-              runbook: docs/runbooks/ServiceErrors.md
+              runbook: docs/runbooks/services.md#serviceerrors
   - name: "one of a hundred requests fails, every ten minutes"
     interval: 15s
     input_series:

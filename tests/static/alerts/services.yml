@@ -71,7 +71,7 @@ tests:
             exp_annotations:
               summary: "OpenBao on ops1 does not answer (0 servers there are ready)."
               dashboard: "/d/freehold-service"
-              runbook: docs/runbooks/OpenBaoDown.md
+              runbook: docs/runbooks/services.md#openbaodown
   - name: "KeycloakSplit: two servers that stay apart, but not one that is alone"
     interval: 1m
     input_series:
@@ -89,12 +89,12 @@ tests:
             exp_annotations:
               summary: "Keycloak on ops1 is cut off from another one (cluster size 1)."
               dashboard: "/d/freehold-monitoring"
-              runbook: docs/runbooks/KeycloakSplit.md
+              runbook: docs/runbooks/services.md#keycloaksplit
           - exp_labels: {severity: critical, instance: ops2}
             exp_annotations:
               summary: "Keycloak on ops2 is cut off from another one (cluster size 1)."
               dashboard: "/d/freehold-monitoring"
-              runbook: docs/runbooks/KeycloakSplit.md
+              runbook: docs/runbooks/services.md#keycloaksplit
   - name: "KeycloakSplit: not after a host has restarted together with its Prometheus"
     interval: 30s
     input_series:

@@ -21,7 +21,7 @@ tests:
               slo: "availability"
             exp_annotations:
               dashboard: "/d/freehold-slo"
-              runbook: "docs/runbooks/OrdersAvailabilityBurns.md"
+              runbook: "app/docs/runbooks.md#ordersavailabilityburnsfast"
               summary: "In the last hour, 2% of the requests got a 5xx error. The service level allows 0.05%."
   - name: "availability: 0.5 % are bad"
     interval: 1m
@@ -50,7 +50,7 @@ tests:
               slo: "latency"
             exp_annotations:
               dashboard: "/d/freehold-slo"
-              runbook: "docs/runbooks/OrdersLatencyBurns.md"
+              runbook: "app/docs/runbooks.md#orderslatencyburnsfast"
               summary: "In the last hour, 20% of the requests took longer than 100 ms. The service level allows 1%."
   - name: "latency: the first requests of a new platform are slow"
     interval: 1m
@@ -90,7 +90,7 @@ tests:
               slo: "settlement"
             exp_annotations:
               dashboard: "/d/freehold-slo"
-              runbook: "docs/runbooks/OrdersSettlementBurns.md"
+              runbook: "app/docs/runbooks.md#orderssettlementburnsfast"
               summary: "In the last hour, 20% of the orders took longer than a second to process. The service level allows 1%."
   - name: "settlement: 10 % are bad"
     interval: 1m
@@ -117,7 +117,7 @@ tests:
               slo: "availability"
             exp_annotations:
               dashboard: "/d/freehold-slo"
-              runbook: "docs/runbooks/OrdersAvailabilityBurns.md"
+              runbook: "app/docs/runbooks.md#ordersavailabilityburnsfast"
               summary: "In the last hour, 100% of the requests got a 5xx error. The service level allows 0.05%."
   - name: "availability: the fault is over"
     interval: 1m
@@ -135,7 +135,7 @@ tests:
               slo: "availability"
             exp_annotations:
               dashboard: "/d/freehold-slo"
-              runbook: "docs/runbooks/OrdersAvailabilityBurns.md"
+              runbook: "app/docs/runbooks.md#ordersavailabilityburnsfast"
               summary: "In the last hour, 50% of the requests got a 5xx error. The service level allows 0.05%."
       - eval_time: 70m
         alertname: OrdersAvailabilityBurnsFast
@@ -178,5 +178,5 @@ tests:
               slo: "availability"
             exp_annotations:
               dashboard: "/d/freehold-slo"
-              runbook: "docs/runbooks/OrdersAvailabilityBurns.md"
+              runbook: "app/docs/runbooks.md#ordersavailabilityburnsfast"
               summary: "In the last hour, 20% of the requests got a 5xx error. The service level allows 0.05%."

@@ -21,7 +21,7 @@ tests:
               slo: "availability"
             exp_annotations:
               dashboard: "/d/freehold-slo"
-              runbook: "docs/runbooks/OrdersAvailabilityBurns.md"
+              runbook: "app/docs/runbooks.md#ordersavailabilityburnsslow"
               summary: "In the last 6 hours, 0.5% of the requests got a 5xx error. The service level allows 0.05%."
   - name: "availability: 0.1 % are bad"
     interval: 4m
@@ -42,7 +42,7 @@ tests:
               slo: "availability"
             exp_annotations:
               dashboard: "/d/freehold-slo"
-              runbook: "docs/runbooks/OrdersAvailabilityBurns.md"
+              runbook: "app/docs/runbooks.md#ordersavailabilityburnsfordays"
               summary: "In the last 3 days, 0.1% of the requests got a 5xx error. The service level allows 0.05%."
   - name: "availability: 0.04 % are bad"
     interval: 4m
@@ -71,7 +71,7 @@ tests:
               slo: "latency"
             exp_annotations:
               dashboard: "/d/freehold-slo"
-              runbook: "docs/runbooks/OrdersLatencyBurns.md"
+              runbook: "app/docs/runbooks.md#orderslatencyburnsslow"
               summary: "In the last 6 hours, 10% of the requests took longer than 100 ms. The service level allows 1%."
   - name: "latency: 3 % are bad"
     interval: 4m
@@ -92,7 +92,7 @@ tests:
               slo: "latency"
             exp_annotations:
               dashboard: "/d/freehold-slo"
-              runbook: "docs/runbooks/OrdersLatencyBurns.md"
+              runbook: "app/docs/runbooks.md#orderslatencyburnsfordays"
               summary: "In the last 3 days, 3% of the requests took longer than 100 ms. The service level allows 1%."
   - name: "latency: 0.5 % are bad"
     interval: 4m
@@ -121,7 +121,7 @@ tests:
               slo: "settlement"
             exp_annotations:
               dashboard: "/d/freehold-slo"
-              runbook: "docs/runbooks/OrdersSettlementBurns.md"
+              runbook: "app/docs/runbooks.md#orderssettlementburnsslow"
               summary: "In the last 6 hours, 10% of the orders took longer than a second to process. The service level allows 1%."
   - name: "settlement: 3 % are bad"
     interval: 4m
@@ -142,7 +142,7 @@ tests:
               slo: "settlement"
             exp_annotations:
               dashboard: "/d/freehold-slo"
-              runbook: "docs/runbooks/OrdersSettlementBurns.md"
+              runbook: "app/docs/runbooks.md#orderssettlementburnsfordays"
               summary: "In the last 3 days, 3% of the orders took longer than a second to process. The service level allows 1%."
   - name: "settlement: 0.5 % are bad"
     interval: 4m
@@ -174,5 +174,5 @@ tests:
               slo: "availability"
             exp_annotations:
               dashboard: "/d/freehold-slo"
-              runbook: "docs/runbooks/OrdersAvailabilityBurns.md"
+              runbook: "app/docs/runbooks.md#ordersavailabilityburnsfordays"
               summary: "In the last 3 days, 0.06663% of the requests got a 5xx error. The service level allows 0.05%."

@@ -16,7 +16,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-monitoring"
-              runbook: "docs/runbooks/JaegerDown.md"
+              runbook: "docs/runbooks/logs.md#jaegerdown"
               summary: "0 Jaeger servers answer. Traces are lost, and nothing else is affected."
   - name: "JaegerDown: the other server answers"
     interval: 15s
@@ -52,7 +52,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-monitoring?var-host=ops1"
-              runbook: "docs/runbooks/JaegerLosesSpans.md"
+              runbook: "docs/runbooks/logs.md#jaegerlosesspans"
               summary: "ops1: Jaeger refused or failed to store 100 spans within 5 minutes."
   - name: "JaegerLosesSpans: all spans are stored"
     interval: 15s
@@ -79,7 +79,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-monitoring"
-              runbook: "docs/runbooks/VictoriaLogsDown.md"
+              runbook: "docs/runbooks/logs.md#victorialogsdown"
               summary: "0 VictoriaLogs servers answer. Log lines wait on the disks of their hosts."
   - name: "VictoriaLogsDown: the other server answers"
     interval: 15s
@@ -107,7 +107,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-hosts?var-host=ops1"
-              runbook: "docs/runbooks/VictoriaLogsReadOnly.md"
+              runbook: "docs/runbooks/logs.md#victorialogsreadonly"
               summary: "ops1: VictoriaLogs accepts no log lines, because only 100MiB of disk space are free."
   - name: "VictoriaLogsReadOnly: little space is left, and lines are still taken"
     interval: 15s
@@ -133,17 +133,17 @@ tests:
           - exp_labels: {instance: "ops1", zone: "a", reason: "too_big_timestamp", severity: "warning"}
             exp_annotations:
               dashboard: "/d/freehold-monitoring?var-host=ops1"
-              runbook: "docs/runbooks/VictoriaLogsDropsLines.md"
+              runbook: "docs/runbooks/logs.md#victorialogsdropslines"
               summary: "ops1: VictoriaLogs dropped 40 log lines within 5 minutes (too_big_timestamp)."
           - exp_labels: {instance: "ops1", zone: "a", reason: "too_long", severity: "warning"}
             exp_annotations:
               dashboard: "/d/freehold-monitoring?var-host=ops1"
-              runbook: "docs/runbooks/VictoriaLogsDropsLines.md"
+              runbook: "docs/runbooks/logs.md#victorialogsdropslines"
               summary: "ops1: VictoriaLogs dropped 20 log lines within 5 minutes (too_long)."
           - exp_labels: {instance: "ops2", zone: "b", reason: "invalid", severity: "warning"}
             exp_annotations:
               dashboard: "/d/freehold-monitoring?var-host=ops2"
-              runbook: "docs/runbooks/VictoriaLogsDropsLines.md"
+              runbook: "docs/runbooks/logs.md#victorialogsdropslines"
               summary: "ops2: VictoriaLogs dropped 60 log lines within 5 minutes (invalid)."
   - name: "VictoriaLogsDropsLines: it dropped lines long ago, and a search failed"
     interval: 15s
@@ -170,7 +170,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-monitoring?var-host=ops1"
-              runbook: "docs/runbooks/VictoriaLogsReceivesNothing.md"
+              runbook: "docs/runbooks/logs.md#victorialogsreceivesnothing"
               summary: "ops1: VictoriaLogs received 0 log lines within 10 minutes."
   - name: "VictoriaLogsReceivesNothing: no host ever sent"
     interval: 15s
@@ -207,7 +207,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-hosts?var-host=data1"
-              runbook: "docs/runbooks/HostLogsLost.md"
+              runbook: "docs/runbooks/logs.md#hostlogslost"
               summary: "data1: syslog-ng dropped 60 log lines within 5 minutes."
   - name: "HostLogsLost: all lines arrive"
     interval: 15s
@@ -235,7 +235,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-hosts?var-host=data1"
-              runbook: "docs/runbooks/HostLogsWait.md"
+              runbook: "docs/runbooks/logs.md#hostlogswait"
               summary: "data1: the disk buffer for log lines that wait for VictoriaLogs is 75% full."
   - name: "HostLogsWait: no VictoriaLogs for a short time"
     interval: 15s
@@ -261,7 +261,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-hosts?var-host=data1"
-              runbook: "docs/runbooks/HostLogsSilent.md"
+              runbook: "docs/runbooks/logs.md#hostlogssilent"
               summary: "data1: syslog-ng has reported no metrics for 9m 0s."
   - name: "HostLogsSilent: it runs"
     interval: 15s

@@ -17,7 +17,7 @@ tests:
           - exp_labels: {instance: node1, severity: warning, zone: a}
             exp_annotations:
               dashboard: /d/freehold-hosts?var-host=node1
-              runbook: docs/runbooks/HostUpdatesWait.md
+              runbook: docs/runbooks/hosts.md#hostsecurityupdateswait
               summary: "node1 has lacked security updates for eight days (packages: 3)."
 
   - name: "HostRestartWaits: after eight days, also if a scrape was missed"
@@ -33,7 +33,7 @@ tests:
           - exp_labels: {instance: node1, severity: warning, zone: a}
             exp_annotations:
               dashboard: /d/freehold-hosts?var-host=node1
-              runbook: docs/runbooks/HostUpdatesWait.md
+              runbook: docs/runbooks/hosts.md#hostrestartwaits
               summary: >-
                 node1 has been running a kernel or programs for eight days that an update has replaced
                 (host_restart_needed is 1).

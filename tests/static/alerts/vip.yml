@@ -16,7 +16,7 @@ tests:
               severity: "critical"
             exp_annotations:
               dashboard: "/d/freehold-edge"
-              runbook: "docs/runbooks/VipUnheld.md"
+              runbook: "docs/runbooks/edge.md#vipunheld"
               summary: "No edge host that answers has the virtual IP, so users reach nothing (value: 1)."
   - name: "VipUnheld: not yet"
     interval: 15s
@@ -43,7 +43,7 @@ tests:
               severity: "critical"
             exp_annotations:
               dashboard: "/d/freehold-edge"
-              runbook: "docs/runbooks/VipHeldTwice.md"
+              runbook: "docs/runbooks/edge.md#vipheldtwice"
               summary: "2 hosts have the virtual IP at the same time."
   - name: "VipHeldTwice: it moved while this Prometheus was down"
     interval: 15s
@@ -82,7 +82,7 @@ tests:
               severity: "warning"
             exp_annotations:
               dashboard: "/d/freehold-edge"
-              runbook: "docs/runbooks/VipFlaps.md"
+              runbook: "docs/runbooks/edge.md#vipflaps"
               summary: "Edge hosts got or lost the virtual IP 8 times within 15 minutes."
   - name: "VipFlaps: not yet"
     interval: 15s
@@ -114,7 +114,7 @@ tests:
           - exp_labels: {severity: "warning", instance: "edge1", zone: "a"}
             exp_annotations:
               dashboard: "/d/freehold-edge"
-              runbook: "docs/runbooks/ElasticIpStuck.md"
+              runbook: "docs/runbooks/edge.md#elasticipstuck"
               summary: "edge1: AWS does not let this host move the Elastic IP (value: 0)."
   - name: "FloatingIpStuck: one host is always refused, the other twice"
     interval: 1m
@@ -133,5 +133,5 @@ tests:
           - exp_labels: {severity: "warning", instance: "edge1", zone: "a"}
             exp_annotations:
               dashboard: "/d/freehold-edge"
-              runbook: "docs/runbooks/FloatingIpStuck.md"
+              runbook: "docs/runbooks/edge.md#floatingipstuck"
               summary: "edge1: this host cannot move the floating address (value: 0)."

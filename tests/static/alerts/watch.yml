@@ -14,7 +14,7 @@ tests:
               severity: "none"
             exp_annotations:
               dashboard: "/d/freehold-monitoring"
-              runbook: "docs/runbooks/DeadMansSwitch.md"
+              runbook: "docs/runbooks/monitoring.md#deadmansswitch"
               summary: "Alerting works (value: 1). The service that receives this must notify you when it stops arriving."
   - name: "DeadMansSwitch: its dashboard has a full address if Prometheus knows that of Grafana"
     interval: 15s
@@ -28,7 +28,7 @@ tests:
               severity: "none"
             exp_annotations:
               dashboard: "https://10.0.0.1/grafana/d/freehold-monitoring"
-              runbook: "docs/runbooks/DeadMansSwitch.md"
+              runbook: "docs/runbooks/monitoring.md#deadmansswitch"
               summary: "Alerting works (value: 1). The service that receives this must notify you when it stops arriving."
   - name: "PrometheusBlind: more than half of the targets are down"
     interval: 15s
@@ -46,7 +46,7 @@ tests:
               severity: "critical"
             exp_annotations:
               dashboard: "/d/freehold-monitoring"
-              runbook: "docs/runbooks/PrometheusBlind.md"
+              runbook: "docs/runbooks/monitoring.md#prometheusblind"
               summary: "Prometheus reaches 40% of its targets, or has no hosts to scrape."
   - name: "PrometheusBlind: not yet"
     interval: 15s
@@ -77,7 +77,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-monitoring?var-host=ops1"
-              runbook: "docs/runbooks/PrometheusRuleFails.md"
+              runbook: "docs/runbooks/monitoring.md#prometheusrulefails"
               summary: "ops1: Prometheus failed to evaluate rules 20 times within 5 minutes."
   - name: "PrometheusRuleFails: not yet"
     interval: 15s
@@ -103,7 +103,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-monitoring?var-host=ops1"
-              runbook: "docs/runbooks/PrometheusTellsNobody.md"
+              runbook: "docs/runbooks/monitoring.md#prometheustellsnobody"
               summary: "ops1: Prometheus cannot deliver alerts to Alertmanager (value: 0)."
   - name: "PrometheusTellsNobody: each of two deploys reloads Prometheus, which drops an alert"
     interval: 15s
@@ -124,7 +124,7 @@ tests:
           - exp_labels: {instance: ops1, job: prometheus, severity: critical}
             exp_annotations:
               dashboard: "/d/freehold-monitoring?var-host=ops1"
-              runbook: "docs/runbooks/PrometheusTellsNobody.md"
+              runbook: "docs/runbooks/monitoring.md#prometheustellsnobody"
               summary: "ops1: Prometheus cannot deliver alerts to Alertmanager (value: 2)."
   - name: "PrometheusTellsNobody: not yet"
     interval: 15s
@@ -150,7 +150,7 @@ tests:
               zone: "a"
             exp_annotations:
               dashboard: "/d/freehold-monitoring?var-host=ops1"
-              runbook: "docs/runbooks/AlertmanagerFailsToTell.md"
+              runbook: "docs/runbooks/monitoring.md#alertmanagerfailstotell"
               summary: "ops1: Alertmanager failed to deliver 20 notifications by webhook within 5 minutes."
   - name: "AlertmanagerFailsToTell: not yet"
     interval: 15s

@@ -1,6 +1,7 @@
 """Each alert says what it saw and where to read on, and was seen to fire and not to fire."""
 
 import re
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -9,11 +10,10 @@ import yaml
 from freehold import paths
 from freehold.state import specs
 from tests import ROOT
+from tests.support import runbooks
 
 RULES = specs.rule_files()
-RUNBOOKS = ROOT / "docs/runbooks"
 SEVERITIES = {"critical", "warning"}
-SECTIONS = ("## What it means", "## Look here", "## Do this")
 
 # What deletes data or gives up members of a cluster. A runbook is read in a hurry, and its commands are copied.
 DESTROYS = re.compile(
@@ -48,19 +48,26 @@ def test_an_alert_has_a_severity_and_a_summary_with_the_value(name: str) -> None
 
 
 @pytest.mark.parametrize("name", ALERTS)
-def test_an_alert_leads_to_a_runbook(name: str) -> None:
-    """The page names the alert, says what it means, where to look and what to do."""
-    page = (ROOT / ALERTS[name]["annotations"]["runbook"]).read_text(encoding="utf-8")
-    assert f"`{name}`" in page
-    assert [section for section in SECTIONS if section not in page] == []
+def test_an_alert_leads_to_its_section_of_a_runbook(name: str) -> None:
+    """The section says what to do, or links to the section that does."""
+    page, _, anchor = ALERTS[name]["annotations"]["runbook"].partition("#")
+    assert anchor == name.lower()
+    assert re.search(r"\*\*Fix:|\]\(#|Run `freehold ", runbooks.sections(ROOT / page)[name])
 
 
-def test_no_runbook_is_left_of_an_alert_that_is_gone() -> None:
-    """Each page is some alert's, and the index has them all."""
-    used = {rule["annotations"]["runbook"].rpartition("/")[2] for rule in ALERTS.values()}
-    assert {path.name for path in RUNBOOKS.glob("*.md")} - {"README.md"} == used
-    index = (RUNBOOKS / "README.md").read_text(encoding="utf-8")
-    assert [name for name in sorted(used) if f"]({name})" not in index] == []
+def test_no_section_is_left_of_an_alert_that_is_gone() -> None:
+    """A heading of one word is the name of an alert."""
+    headings = [heading for page in runbooks.PAGES for heading in runbooks.sections(page) if " " not in heading]
+    assert sorted(headings) == sorted(ALERTS)
+
+
+def test_the_index_leads_to_the_page_of_each_alert() -> None:
+    """It lists the first words of the names. The longest match counts."""
+    rows = re.findall(r"\]\((\w+\.md)\) \| (.+) \|", (runbooks.FOLDER / "README.md").read_text(encoding="utf-8"))
+    pages = {word: page for page, words in rows for word in words.split("`")[1::2]}
+    for page in runbooks.FOLDER.glob("*.md"):
+        for name in runbooks.sections(page):
+            assert pages[max((word for word in pages if name.startswith(word)), key=len)] == page.name, name
 
 
 @pytest.mark.parametrize("name", ALERTS)
@@ -79,8 +86,8 @@ def test_every_rule_file_is_rolled_out() -> None:
     )
 
 
-@pytest.mark.parametrize("page", sorted(path.name for path in RUNBOOKS.glob("*.md")))
-def test_a_runbook_never_tells_to_delete_data(page: str) -> None:
+@pytest.mark.parametrize("page", runbooks.PAGES, ids=lambda page: page.name)
+def test_a_runbook_never_tells_to_delete_data(page: Path) -> None:
     """Not even of messages or files that look useless: they may be customers' orders, or the last copy."""
-    commands = ["".join(found) for found in COMMAND.findall((RUNBOOKS / page).read_text(encoding="utf-8"))]
+    commands = ["".join(found) for found in COMMAND.findall(page.read_text(encoding="utf-8"))]
     assert [command for command in commands if DESTROYS.search(command)] == []

@@ -1,4 +1,4 @@
-"""The steps under "Look here" of the runbooks work as they are written, for the user of `freehold ssh`.
+"""The steps "Look" of the runbooks work as they are written, for the user of `freehold ssh`.
 
 They only read. The lab is healthy, so this does not show that their output helps during a fault.
 """
@@ -19,7 +19,7 @@ pytestmark = pytest.mark.slow("minutes", "watching")
 OPTIONAL = re.compile(
     r"claim-address|elastic-ip|edge-(bgp|cache|dns)|public-certificate|\bwaf\b|openbao|valkey-own|SCHEDULE"
 )
-LOOKS = [code for code in runbooks.code("Look here") if not OPTIONAL.search(code)]
+LOOKS = [code for code in runbooks.code("Look") if not OPTIONAL.search(code)]
 ON_HOST = re.compile(
     r"(sudo|journalctl|systemctl (status|list-units)|systemd-cgtop|curl|df|du|echo|etcdctl|openssl"
     r"|ping|timeout|rabbitmq\S+|/usr/\S+|HOME=\S+) (?!systemctl start|ping$)"
@@ -39,7 +39,9 @@ def filled(site: Site, command: str) -> str:
         "HOST": site.groups["app"][0],
         "NAME": "orders-api",
         "PEER": site.groups["rabbitmq"][-1],
+        "QUEUE": "intake-1",
         "UNIT": "host-proxy",
+        "VHOST": "orders",
     }
     return re.sub(rf"\b({'|'.join(examples)})\b", lambda found: examples[found[1]], command)
 
@@ -48,7 +50,7 @@ def filled(site: Site, command: str) -> str:
 def test_a_command_works_on_a_host(site: Site, command: str) -> None:
     script, shell = filled(site, command), "bash"
     if command.startswith("etcdctl"):
-        reference = (ROOT / "docs/reference/stores.md").read_text(encoding="utf-8")
+        reference = (runbooks.FOLDER / "etcd.md").read_text(encoding="utf-8")
         access = "\n".join(re.findall(r"export ETCDCTL.+", reference))
         script, shell = f"{access.replace('PASSWORD', site.secret('etcd_root_password'))}\n{script}", "sudo bash"
     harmless = next((status for words, status in HARMLESS.items() if re.search(words, command)), 0)
@@ -92,7 +94,7 @@ def test_the_queries_name_metrics_that_exist(site: Site) -> None:
 
 def test_the_units_exist(site: Site) -> None:
     """Those of all commands, and that of each job of Prometheus. journalctl accepts any name."""
-    text = filled(site, "\n".join(LOOKS + runbooks.code("Do this")))
+    text = filled(site, "\n".join(LOOKS + runbooks.code("Fix")))
     lists = re.findall(r"journalctl (?:-u |--unit=)(\S+)|systemctl (?:status|start|stop|restart) (.+)", text)
     named = {word.strip("'") for found in lists for word in " ".join(found).split()}
     named |= set(re.findall(r"freehold logs (?!orders)([a-z][a-z-]*)", text))

@@ -46,7 +46,7 @@
             annotations:
               summary: 0 of 3 answers.
               dashboard: https://vip/grafana/d/freehold-hosts
-              runbook: docs/runbooks/HostDown.md
+              runbook: docs/runbooks/hosts.md#hostdown
           - {labels: {alertname: TargetDown, instance: verify, job: node, severity: warning}}
           - {labels: {alertname: ReplicasMissing, service: verify, severity: warning}}
           - {labels: {alertname: HostsMissing, service: verify, severity: warning}}
@@ -54,7 +54,7 @@
             annotations:
               summary: It is silent.
               dashboard: https://vip/grafana/d/freehold-edge
-              runbook: docs/runbooks/TargetDown.md
+              runbook: docs/runbooks/hosts.md#targetdown
           - {labels: {alertname: DeadMansSwitch, severity: none}}
           - {labels: {alertname: Other, severity: none}}
 
@@ -120,7 +120,7 @@
         words: |-
           0 of 3 answers.
           Dashboard: https://vip/grafana/d/freehold-hosts
-          Runbook: docs/runbooks/HostDown.md
+          Runbook: docs/runbooks/hosts.md#hostdown
 
     - name: Check that an alert without a receiver is not sent
       ansible.builtin.uri:

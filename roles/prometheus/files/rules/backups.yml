@@ -16,7 +16,7 @@ groups:
             No backup of {{ $labels.part }} has reached the place {{ $labels.place }} for
             {{ $value | humanizeDuration }}.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-postgresql"
-          runbook: docs/runbooks/BackupOld.md
+          runbook: docs/runbooks/backups.md#backupold
       - alert: BackupUntested
         expr: freehold:backup_age_seconds{part="test"} > 2 * 86400
         for: 5m
@@ -24,7 +24,7 @@ groups:
         annotations:
           summary: No restore from the place {{ $labels.place }} has worked for {{ $value | humanizeDuration }}.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-postgresql"
-          runbook: docs/runbooks/BackupUntested.md
+          runbook: docs/runbooks/backups.md#backupuntested
       - alert: BackupWalWaits
         expr: max by (instance, zone) (freehold_backup_wal_wait_seconds) > 300
         for: 5m
@@ -32,7 +32,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: WAL has waited {{ $value | humanizeDuration }} for the archive."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-postgresql"
-          runbook: docs/runbooks/BackupWalWaits.md
+          runbook: docs/runbooks/backups.md#backupwalwaits
       - alert: BucketCopiesMissing
         expr: time() - min(freehold_storage_copied_timestamp_seconds) > 900
         for: 5m
@@ -40,7 +40,7 @@ groups:
         annotations:
           summary: For {{ $value | humanizeDuration }}, not every data host has had a copy of every object.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts"
-          runbook: docs/runbooks/BucketCopiesMissing.md
+          runbook: docs/runbooks/backups.md#bucketcopiesmissing
       - alert: BucketFull
         expr: >-
           max by (bucket) (freehold_bucket_bytes / freehold_bucket_quota_bytes) > 0.9
@@ -50,4 +50,4 @@ groups:
         annotations:
           summary: The bucket {{ $labels.bucket }} uses {{ $value | humanizePercentage }} of its quota.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts"
-          runbook: docs/runbooks/BucketFull.md
+          runbook: docs/runbooks/backups.md#bucketfull

@@ -29,7 +29,7 @@ groups:
             Health checks of {{ $labels.server }} fail.
             HAProxy backends that send it no requests: {{ $value }}.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge"
-          runbook: docs/runbooks/HaproxyServerDown.md
+          runbook: docs/runbooks/edge.md#haproxyserverdown
       - alert: WafDown
         expr: haproxy_server_status{job="haproxy", proxy="waf", state="UP"} == 0
         for: 15s
@@ -39,7 +39,7 @@ groups:
             The WAF on {{ $labels.instance }} does not answer ({{ $value }} servers are up), so requests that it must
             inspect fail.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/WafDown.md
+          runbook: docs/runbooks/edge.md#wafdown
       - alert: WafBlocksMany
         expr: >-
           sum(rate(haproxy_backend_responses_denied_total{job="haproxy", proxy="waf"}[5m])) > 0.1
@@ -49,7 +49,7 @@ groups:
         annotations:
           summary: The WAF blocks {{ $value | humanize }} requests a second, which is more than 5 % of all.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge"
-          runbook: docs/runbooks/WafBlocksMany.md
+          runbook: docs/runbooks/edge.md#wafblocksmany
       - alert: CacheDown
         expr: haproxy_server_status{job="haproxy", proxy="cache", server="local", state="UP"} == 0
         for: 5m
@@ -59,7 +59,7 @@ groups:
             The cache on {{ $labels.instance }} does not answer ({{ $value }} servers are up), so the services get all
             its requests.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/CacheDown.md
+          runbook: docs/runbooks/edge.md#cachedown
       - alert: DnsDown
         expr: haproxy_server_status{job="haproxy", proxy="dns", server="local", state="UP"} == 0
         for: 2m
@@ -69,7 +69,7 @@ groups:
             The name server on {{ $labels.instance }} does not answer ({{ $value }} servers are up), so some users wait
             for another one.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/DnsDown.md
+          runbook: docs/runbooks/edge.md#dnsdown
       - alert: BgpSessionDown
         expr: freehold_bgp_session_up == 0
         for: 2m
@@ -79,7 +79,7 @@ groups:
             {{ $labels.instance }} has {{ $value }} BGP sessions with {{ $labels.router }}, so it gets no users from
             there.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/BgpSessionDown.md
+          runbook: docs/runbooks/edge.md#bgpsessiondown
       - alert: LimitsRefuseMany
         expr: >-
           sum(rate(haproxy_backend_http_responses_total{job="haproxy", proxy=~"limited|banned"}[5m])) > 0.1
@@ -89,7 +89,7 @@ groups:
         annotations:
           summary: Limits refuse {{ $value | humanize }} requests a second, which is more than 5 % of all.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge"
-          runbook: docs/runbooks/LimitsRefuseMany.md
+          runbook: docs/runbooks/edge.md#limitsrefusemany
       - alert: HaproxyConnectionsFull
         expr: proxy:haproxy_connections_used:ratio > 0.8
         for: 1m
@@ -99,7 +99,7 @@ groups:
             HAProxy on {{ $labels.instance }} uses {{ $value | humanizePercentage }} of the connections that it
             allows{{ with $labels.proxy }} for {{ . }}{{ end }}.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/HaproxyConnectionsFull.md
+          runbook: docs/runbooks/edge.md#haproxyconnectionsfull
       - alert: ProbeFails
         expr: probe_success == 0
         for: 45s
@@ -109,7 +109,7 @@ groups:
             A test request from {{ $labels.instance }} to {{ $labels.url }} fails, so users may get no answer
             (probe_success is {{ $value }}).
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/ProbeFails.md
+          runbook: docs/runbooks/edge.md#probefails
       # Each edge host checks itself every ten minutes, so this takes two failed checks.
       - alert: PublicCertificateMissing
         expr: host_certificate_public_refused_names > 0
@@ -120,7 +120,7 @@ groups:
             {{ $labels.instance }} has no valid public certificate for {{ $value }} of the site's names, so browsers
             warn its users.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/PublicCertificateMissing.md
+          runbook: docs/runbooks/certificates.md#publiccertificatemissing
       # The certificate that users see, which may come from another authority, and all certificates of the platform.
       - alert: CertificateEndsSoon
         expr: >-
@@ -134,7 +134,7 @@ groups:
             {{ with $labels.url }}The certificate that users see at {{ . }}{{ else }}{{ $labels.instance }}: the
             certificate {{ $labels.certificate }}{{ end }} expires in {{ $value | humanizeDuration }}.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge"
-          runbook: docs/runbooks/CertificateEndsSoon.md
+          runbook: docs/runbooks/certificates.md#certificateendssoon
 
       - alert: CertificateEndsInDays
         expr: >-
@@ -148,4 +148,4 @@ groups:
             {{ with $labels.url }}The certificate that users see at {{ . }}{{ else }}{{ $labels.instance }}: the
             certificate {{ $labels.certificate }}{{ end }} expires in {{ $value | humanizeDuration }}.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge"
-          runbook: docs/runbooks/CertificateEndsSoon.md
+          runbook: docs/runbooks/certificates.md#certificateendsindays

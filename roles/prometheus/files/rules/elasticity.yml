@@ -12,7 +12,7 @@ groups:
             None of the {{ $value }} autoscalers is active.
             Services keep their number of replicas, whatever the load.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-autoscaling"
-          runbook: docs/runbooks/AutoscalerMissing.md
+          runbook: docs/runbooks/autoscaler.md#autoscalermissing
       - alert: AutoscalerFails
         expr: sum by (instance, zone, kind) (increase(freehold_autoscaler_failures_total[5m])) > 10
         for: 5m
@@ -22,7 +22,7 @@ groups:
             The autoscaler on {{ $labels.instance }} failed {{ $value | humanize }} times within 5 minutes.
             Kind of failure: {{ $labels.kind }}.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-autoscaling"
-          runbook: docs/runbooks/AutoscalerFails.md
+          runbook: docs/runbooks/autoscaler.md#autoscalerfails
       - alert: ReplicasMissing
         expr: >-
           max by (service) (freehold_replicas_recorded or freehold_singleton) - on (service)
@@ -33,7 +33,7 @@ groups:
         annotations:
           summary: "Missing replicas of the service {{ $labels.service }}: {{ $value }}."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-autoscaling"
-          runbook: docs/runbooks/ReplicasMissing.md
+          runbook: docs/runbooks/services.md#replicasmissing
       - alert: ScheduleFails
         expr: count by (service, schedule) (freehold_schedule_failed == 1)
         for: 1m
@@ -43,7 +43,7 @@ groups:
             The last run of the schedule {{ $labels.schedule }} of {{ $labels.service }} failed (hosts that report it:
             {{ $value }}).
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-service"
-          runbook: docs/runbooks/ScheduleFails.md
+          runbook: docs/runbooks/services.md#schedulefails
       - alert: TaskTakesNoMessages
         expr: sum by (service, queue) (freehold_task_consuming) == 0
         for: 5m
@@ -51,7 +51,7 @@ groups:
         annotations:
           summary: "{{ $value }} hosts read the queue {{ $labels.queue }} of the task {{ $labels.service }}."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-rabbitmq"
-          runbook: docs/runbooks/TaskTakesNoMessages.md
+          runbook: docs/runbooks/services.md#tasktakesnomessages
       - alert: ReplicasAtMost
         expr: max by (service) (freehold:replicas_desired) > on (service) max by (service) (freehold_replicas_most)
         for: 15m
@@ -59,7 +59,7 @@ groups:
         annotations:
           summary: "{{ $labels.service }} needs {{ $value }} replicas, more than its policy allows."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-autoscaling"
-          runbook: docs/runbooks/ReplicasAtMost.md
+          runbook: docs/runbooks/services.md#replicasatmost
       # Adding a host takes a minute or two.
       - alert: HostsMissing
         expr: >-
@@ -70,7 +70,7 @@ groups:
         annotations:
           summary: "Missing hosts in the tier {{ $labels.tier }}: {{ $value }}."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-autoscaling"
-          runbook: docs/runbooks/HostsMissing.md
+          runbook: docs/runbooks/autoscaler.md#hostsmissing
       # Hosts are removed one at a time, every few minutes. When a dead host returns, there is one more for a while.
       - alert: HostsLeft
         expr: max by (tier) (freehold:hosts_present) - on (tier) max by (tier) (freehold_hosts_recorded) > 0
@@ -79,7 +79,7 @@ groups:
         annotations:
           summary: "Hosts that the tier {{ $labels.tier }} no longer needs: {{ $value }}."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-autoscaling"
-          runbook: docs/runbooks/HostsLeft.md
+          runbook: docs/runbooks/autoscaler.md#hostsleft
       - alert: HostsAtMost
         expr: max by (tier) (freehold:hosts_desired) > on (tier) max by (tier) (freehold_hosts_most)
         for: 15m
@@ -87,4 +87,4 @@ groups:
         annotations:
           summary: "The tier {{ $labels.tier }} needs {{ $value }} hosts, more than its policy allows."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-autoscaling"
-          runbook: docs/runbooks/HostsAtMost.md
+          runbook: docs/runbooks/autoscaler.md#hostsatmost

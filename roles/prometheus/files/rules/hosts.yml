@@ -35,7 +35,7 @@ groups:
             {{ $labels.instance }} (zone {{ $labels.zone }}) is down: nothing on it answers Prometheus
             (up is {{ $value }}).
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/HostDown.md
+          runbook: docs/runbooks/hosts.md#hostdown
       - alert: TargetDown
         expr: up == 0 unless on (service) freehold_service_stopped
         # Longer than HostDown, which silences this alert: when a host dies, Prometheus notices one target before the
@@ -47,7 +47,7 @@ groups:
             {{ $labels.job }}{{ with $labels.service }} {{ . }}{{ end }} on {{ $labels.instance }} does not answer
             Prometheus (up is {{ $value }}).
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/TargetDown.md
+          runbook: docs/runbooks/hosts.md#targetdown
       # Services have alerts of their own. A timer's unit does not count as failed during its next try.
       - alert: UnitDown
         expr: max by (instance, zone, unit) (max_over_time(unit_down{unit!~"svc-.*"}[3m]))
@@ -56,7 +56,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: {{ $labels.unit }} has failed or is stopped (unit_down is {{ $value }})."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/UnitDown.md
+          runbook: docs/runbooks/hosts.md#unitdown
       # The metric looks back 15 minutes, so this takes at least three crashes.
       - alert: UnitKeepsCrashing
         expr: max by (instance, zone, unit) (unit_recent_restarts)
@@ -65,7 +65,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: {{ $labels.unit }} keeps crashing (restarts in 15 minutes: {{ $value }})."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/UnitDown.md
+          runbook: docs/runbooks/hosts.md#unitkeepscrashing
       - alert: HostDiskFull
         expr: max by (instance, zone, mountpoint) (instance:filesystem_used:ratio) > 0.8
         for: 1m
@@ -73,7 +73,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: {{ $labels.mountpoint }} is {{ $value | humanizePercentage }} full."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-capacity?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/HostDiskFull.md
+          runbook: docs/runbooks/hosts.md#hostdiskfull
       - alert: HostDiskNearlyFull
         expr: max by (instance, zone, mountpoint) (instance:filesystem_used:ratio) > 0.9
         for: 1m
@@ -81,7 +81,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: {{ $labels.mountpoint }} is {{ $value | humanizePercentage }} full."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-capacity?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/HostDiskNearlyFull.md
+          runbook: docs/runbooks/hosts.md#hostdisknearlyfull
       # A start, an upgrade or a deploy takes space and memory once. A forecast takes that for a trend for as long as it
       # looks back, so each of the four alerts on forecasts waits longer than that.
       - alert: HostDiskFillsSoon
@@ -95,7 +95,7 @@ groups:
             {{ $labels.instance }}: {{ $labels.mountpoint }} will be full within 4 hours
             (forecast: {{ $value | humanize1024 }}B free).
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-capacity?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/HostDiskFillsSoon.md
+          runbook: docs/runbooks/hosts.md#hostdiskfillssoon
       - alert: HostDiskFillsInDays
         expr: >-
           instance:filesystem_avail_in_3d:bytes < 0
@@ -107,7 +107,7 @@ groups:
             {{ $labels.instance }}: {{ $labels.mountpoint }} will be full within 3 days
             (forecast: {{ $value | humanize1024 }}B free).
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-capacity?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/HostDiskFillsInDays.md
+          runbook: docs/runbooks/hosts.md#hostdiskfillsindays
       - alert: HostMemoryFull
         expr: max by (instance, zone) (instance:memory_used:ratio) > 0.8
         for: 5m
@@ -115,7 +115,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: {{ $value | humanizePercentage }} of the memory is in use."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/HostMemoryFull.md
+          runbook: docs/runbooks/hosts.md#hostmemoryfull
       - alert: HostMemoryFillsSoon
         expr: >-
           instance:memory_avail_in_4h:bytes < 0
@@ -127,7 +127,7 @@ groups:
             {{ $labels.instance }}: the memory will be full within 4 hours
             (forecast: {{ $value | humanize1024 }}B free).
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-capacity?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/HostMemoryFillsSoon.md
+          runbook: docs/runbooks/hosts.md#hostmemoryfillssoon
       - alert: HostMemoryFillsInDays
         expr: >-
           instance:memory_avail_in_3d:bytes < 0
@@ -138,7 +138,7 @@ groups:
           summary: >-
             {{ $labels.instance }}: the memory will be full within 3 days (forecast: {{ $value | humanize1024 }}B free).
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-capacity?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/HostMemoryFillsInDays.md
+          runbook: docs/runbooks/hosts.md#hostmemoryfillsindays
       - alert: HostCpuBusy
         expr: instance:cpu_used:ratio > 0.8
         for: 10m
@@ -146,14 +146,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the CPUs are {{ $value | humanizePercentage }} busy."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/HostCpuBusy.md
+          runbook: docs/runbooks/hosts.md#hostcpubusy
       - alert: HostFiguresOld
         expr: time() - max by (instance, zone) (node_textfile_mtime_seconds{file=~".*/host.prom"}) > 120
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }}: the CPU and memory metrics are {{ $value | humanizeDuration }} old."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/HostFiguresOld.md
+          runbook: docs/runbooks/hosts.md#hostfiguresold
       # Hosts that cannot set their clock have neither of these metrics.
       - alert: HostClockOff
         expr: abs(max by (instance, zone) (host_clock_offset_seconds)) > 0.05
@@ -162,7 +162,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the clock is off by {{ $value | humanizeDuration }}."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/HostClockOff.md
+          runbook: docs/runbooks/hosts.md#hostclockoff
       - alert: HostClockUnsynchronised
         expr: max by (instance, zone) (host_clock_synchronised) == 0
         for: 10m
@@ -170,7 +170,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the clock follows no time server (host_clock_synchronised is {{ $value }})."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/HostClockUnsynchronised.md
+          runbook: docs/runbooks/hosts.md#hostclockunsynchronised
       # host-certificates.timer checks every ten minutes, and site.yml reloads services only at the end of each play.
       - alert: CertificateNotReloaded
         expr: >-
@@ -184,7 +184,7 @@ groups:
             {{ $labels.instance }}: port {{ $labels.port }} still uses an old certificate ({{ $labels.certificate }}).
             It expires in {{ $value | humanizeDuration }}.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/CertificateNotReloaded.md
+          runbook: docs/runbooks/certificates.md#certificatenotreloaded
 
       # A weekly maintenance window keeps these two quiet.
       - alert: HostSecurityUpdatesWait
@@ -194,7 +194,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has lacked security updates for eight days (packages: {{ $value }})."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/HostUpdatesWait.md
+          runbook: docs/runbooks/hosts.md#hostsecurityupdateswait
       - alert: HostRestartWaits
         expr: max by (instance, zone) (last_over_time(host_restart_needed[1h])) > 0
         for: 8d
@@ -204,4 +204,4 @@ groups:
             {{ $labels.instance }} has been running a kernel or programs for eight days that an update has replaced
             (host_restart_needed is {{ $value }}).
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/HostUpdatesWait.md
+          runbook: docs/runbooks/hosts.md#hostrestartwaits

@@ -46,7 +46,7 @@ groups:
         annotations:
           summary: "OpenBao on {{ $labels.instance }} does not answer ({{ $value }} servers there are ready)."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-service"
-          runbook: docs/runbooks/OpenBaoDown.md
+          runbook: docs/runbooks/services.md#openbaodown
       # Each start of Keycloak has a new series. A restarted Prometheus would count the old one for five minutes.
       - alert: KeycloakSplit
         expr: >-
@@ -57,7 +57,7 @@ groups:
         annotations:
           summary: "Keycloak on {{ $labels.instance }} is cut off from another one (cluster size {{ $value }})."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-monitoring"
-          runbook: docs/runbooks/KeycloakSplit.md
+          runbook: docs/runbooks/services.md#keycloaksplit
 
   # ServiceErrors counts evaluations, four a minute.
   - name: services for users
@@ -92,7 +92,7 @@ groups:
         annotations:
           summary: "The service {{ $labels.service }} is down: {{ $value }} hosts pass its health check."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-service?var-service={{ $labels.service }}"
-          runbook: docs/runbooks/ServiceDown.md
+          runbook: docs/runbooks/services.md#servicedown
       # A burst of errors is too short, however many they are. A single error lasts for three or four evaluations, so
       # with few requests it takes four or five in an hour.
       - alert: ServiceErrors
@@ -110,4 +110,4 @@ groups:
             In the last 15 minutes, {{ $value | humanizePercentage }} of the requests to the service
             {{ $labels.service }} got a 5xx error.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-service?var-service={{ $labels.service }}"
-          runbook: docs/runbooks/ServiceErrors.md
+          runbook: docs/runbooks/services.md#serviceerrors

@@ -9,7 +9,7 @@ groups:
         annotations:
           summary: "{{ $value }} Jaeger servers answer. Traces are lost, and nothing else is affected."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-monitoring"
-          runbook: docs/runbooks/JaegerDown.md
+          runbook: docs/runbooks/logs.md#jaegerdown
       - alert: JaegerLosesSpans
         expr: >-
           sum by (instance, zone)
@@ -19,7 +19,7 @@ groups:
           summary: >-
             {{ $labels.instance }}: Jaeger refused or failed to store {{ $value | humanize }} spans within 5 minutes.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-monitoring?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/JaegerLosesSpans.md
+          runbook: docs/runbooks/logs.md#jaegerlosesspans
       - alert: VictoriaLogsDown
         expr: sum(up{job="victorialogs"}) == 0
         for: 1m
@@ -27,7 +27,7 @@ groups:
         annotations:
           summary: "{{ $value }} VictoriaLogs servers answer. Log lines wait on the disks of their hosts."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-monitoring"
-          runbook: docs/runbooks/VictoriaLogsDown.md
+          runbook: docs/runbooks/logs.md#victorialogsdown
       - alert: VictoriaLogsReadOnly
         expr: >-
           min by (instance, zone) (vl_free_disk_space_bytes) and max by (instance, zone) (vl_storage_is_read_only) > 0
@@ -38,7 +38,7 @@ groups:
             {{ $labels.instance }}: VictoriaLogs accepts no log lines, because only {{ $value | humanize1024 }}B of disk
             space are free.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/VictoriaLogsReadOnly.md
+          runbook: docs/runbooks/logs.md#victorialogsreadonly
       - alert: VictoriaLogsDropsLines
         expr: >-
           sum by (instance, zone, reason) (
@@ -52,7 +52,7 @@ groups:
             {{ $labels.instance }}: VictoriaLogs dropped {{ $value | humanize }} log lines within 5 minutes
             ({{ $labels.reason }}).
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-monitoring?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/VictoriaLogsDropsLines.md
+          runbook: docs/runbooks/logs.md#victorialogsdropslines
       - alert: VictoriaLogsReceivesNothing
         expr: >-
           (max by (instance, zone) (up{job="victorialogs"}) == 1) - 1
@@ -62,14 +62,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: VictoriaLogs received {{ $value }} log lines within 10 minutes."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-monitoring?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/VictoriaLogsReceivesNothing.md
+          runbook: docs/runbooks/logs.md#victorialogsreceivesnothing
       - alert: HostLogsLost
         expr: sum by (instance, zone) (increase(syslogng_output_events_total{result="dropped"}[5m])) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }}: syslog-ng dropped {{ $value | humanize }} log lines within 5 minutes."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/HostLogsLost.md
+          runbook: docs/runbooks/logs.md#hostlogslost
       - alert: HostLogsWait
         expr: >-
           max by (instance, zone) (syslogng_disk_queue_disk_usage_bytes / syslogng_disk_queue_capacity_bytes) > 0.5
@@ -80,7 +80,7 @@ groups:
             {{ $labels.instance }}: the disk buffer for log lines that wait for VictoriaLogs is
             {{ $value | humanizePercentage }} full.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/HostLogsWait.md
+          runbook: docs/runbooks/logs.md#hostlogswait
       - alert: HostLogsSilent
         expr: >-
           time() - max by (instance, zone) (node_textfile_mtime_seconds{file=~".*/syslog-ng.prom"}) > 300
@@ -88,4 +88,4 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: syslog-ng has reported no metrics for {{ $value | humanizeDuration }}."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-hosts?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/HostLogsSilent.md
+          runbook: docs/runbooks/logs.md#hostlogssilent

@@ -15,7 +15,7 @@ groups:
         annotations:
           summary: "No edge host that answers has the virtual IP, so users reach nothing (value: {{ $value }})."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge"
-          runbook: docs/runbooks/VipUnheld.md
+          runbook: docs/runbooks/edge.md#vipunheld
       # Only the last scrape counts. A series that ends while Prometheus is down stays visible for five minutes.
       - alert: VipHeldTwice
         expr: >-
@@ -27,14 +27,14 @@ groups:
         annotations:
           summary: "{{ $value }} hosts have the virtual IP at the same time."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge"
-          runbook: docs/runbooks/VipHeldTwice.md
+          runbook: docs/runbooks/edge.md#vipheldtwice
       - alert: VipFlaps
         expr: sum(changes(instance:vip_held:bool[15m])) > 5
         labels: {severity: warning}
         annotations:
           summary: "Edge hosts got or lost the virtual IP {{ $value }} times within 15 minutes."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge"
-          runbook: docs/runbooks/VipFlaps.md
+          runbook: docs/runbooks/edge.md#vipflaps
       # Only on AWS. Each edge host asks every five minutes.
       - alert: ElasticIpStuck
         expr: max by (instance, zone) (elastic_ip_movable) == 0
@@ -43,7 +43,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: AWS does not let this host move the Elastic IP (value: {{ $value }})."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge"
-          runbook: docs/runbooks/ElasticIpStuck.md
+          runbook: docs/runbooks/edge.md#elasticipstuck
       # Only with keepalived_claim. Hosts without the virtual IP ask every five minutes.
       - alert: FloatingIpStuck
         expr: max by (instance, zone) (floating_ip_movable) == 0
@@ -52,4 +52,4 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: this host cannot move the floating address (value: {{ $value }})."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-edge"
-          runbook: docs/runbooks/FloatingIpStuck.md
+          runbook: docs/runbooks/edge.md#floatingipstuck

@@ -10,7 +10,7 @@ groups:
             Alerting works (value: {{ $value }}).
             The service that receives this must notify you when it stops arriving.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-monitoring"
-          runbook: docs/runbooks/DeadMansSwitch.md
+          runbook: docs/runbooks/monitoring.md#deadmansswitch
       - alert: PrometheusBlind
         expr: absent(up{job="node"}) or avg(up) < 0.5
         for: 30s
@@ -18,7 +18,7 @@ groups:
         annotations:
           summary: "Prometheus reaches {{ $value | humanizePercentage }} of its targets, or has no hosts to scrape."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-monitoring"
-          runbook: docs/runbooks/PrometheusBlind.md
+          runbook: docs/runbooks/monitoring.md#prometheusblind
       - alert: PrometheusRuleFails
         expr: increase(prometheus_rule_evaluation_failures_total[5m]) > 0
         labels: {severity: warning}
@@ -26,7 +26,7 @@ groups:
           summary: >-
             {{ $labels.instance }}: Prometheus failed to evaluate rules {{ $value | humanize }} times within 5 minutes.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-monitoring?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/PrometheusRuleFails.md
+          runbook: docs/runbooks/monitoring.md#prometheusrulefails
       # For five seconds after a start or a reload, Prometheus knows no Alertmanager and drops alerts. It sends them
       # again a minute later, so only repeated drops are a fault.
       - alert: PrometheusTellsNobody
@@ -38,7 +38,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: Prometheus cannot deliver alerts to Alertmanager (value: {{ $value }})."
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-monitoring?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/PrometheusTellsNobody.md
+          runbook: docs/runbooks/monitoring.md#prometheustellsnobody
       - alert: AlertmanagerFailsToTell
         expr: sum by (instance, zone, integration) (increase(alertmanager_notifications_failed_total[5m])) > 0
         labels: {severity: critical}
@@ -47,4 +47,4 @@ groups:
             {{ $labels.instance }}: Alertmanager failed to deliver {{ $value | humanize }} notifications by
             {{ $labels.integration }} within 5 minutes.
           dashboard: "{{ $externalLabels.grafana }}/d/freehold-monitoring?var-host={{ $labels.instance }}"
-          runbook: docs/runbooks/AlertmanagerFailsToTell.md
+          runbook: docs/runbooks/monitoring.md#alertmanagerfailstotell
