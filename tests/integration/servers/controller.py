@@ -1,4 +1,4 @@
-"""A user who types the commands of docs/how-to/existing-servers.md."""
+"""A user who types the commands of docs/start/servers.md."""
 
 import json
 import os
@@ -14,8 +14,7 @@ from freehold.lab import Lab
 from freehold.lab import ssh as lab_ssh
 from tests import ROOT
 
-PAGE = ROOT / "docs/how-to/existing-servers.md"
-INSTALL = ROOT / "docs/how-to/install.md"
+PAGE = ROOT / "docs/start/servers.md"
 EXAMPLES = "203.0.113.17,203.0.113.18,203.0.113.19"
 MEMORY_MB = 4096
 ANSWERS = "--user admin --alerts none --offsite none"
@@ -51,7 +50,7 @@ class Controller:
             "PATH": f"{self.clone / '.venv/bin'}:{os.environ['PATH']}",
             "ANSIBLE_VAULT_PASSWORD_FILE": str(folder / "password"),
         }
-        self.run(*commands("In a clone", INSTALL))
+        self.run(*commands("Get the command"))
 
     def run(self, command: str) -> str:
         done = subprocess.run(

@@ -1,4 +1,4 @@
-"""Servers as a cloud rents them out, installed by the words of docs/how-to/existing-servers.md."""
+"""Servers as a cloud rents them out, installed by the words of docs/start/servers.md."""
 
 import json
 import os
@@ -40,7 +40,7 @@ def check_refusals(provider: Provider, run: Callable[[str], str]) -> None:
 def failed_checks(run: Callable[[str], str]) -> set[str]:
     """Return what `status --go-live` finds wrong. It must do each check that the checklist names."""
     checks = json.loads(run("make -s status GO_LIVE=1 JSON=1 || true"))["checks"]
-    listed = re.findall(r"^\| (.+?) \|", (ROOT / "docs/how-to/go-live.md").read_text(encoding="utf-8"), re.MULTILINE)
+    listed = re.findall(r"^\| (.+?) \|", (ROOT / "docs/start/go-live.md").read_text(encoding="utf-8"), re.MULTILINE)
     assert [check["name"] for check in checks] == listed[1:]
     return {check["name"] for check in checks if check["problem"]}
 

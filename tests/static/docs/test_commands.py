@@ -10,7 +10,7 @@ from freehold.dev.testing import tracked
 from tests import ROOT
 
 PAGES = tracked("*.md")
-FIRST_STEPS = {"README.md": {"make", "make up", "make test"}, "docs/how-to/install.md": {"make venv"}}
+FIRST_STEPS = {"README.md": {"make", "make up", "make test"}, "docs/start/servers.md": {"make venv"}}
 CODE = re.compile(r"^ *```\w*\n(.*?)^ *```|<!--.*?-->|`([^`]+)`|^ {4,}([^`\n]+)$", re.DOTALL | re.MULTILINE)
 # A program at the start of a line, or after what starts another command.
 START = r"(?:^|\$\(|&& |\| |/bin/|^(?:[A-Z_]+=\S+ )+)"

@@ -1,4 +1,4 @@
-"""The files and commands of docs/tutorials/your-own-service.md work as they are written."""
+"""The files and commands of docs/start/first-application.md work as they are written."""
 
 from collections.abc import Iterator
 from pathlib import Path
@@ -14,7 +14,7 @@ from tests.support.site import Site
 
 pytestmark = pytest.mark.slow("ten minutes", "tutorial")
 
-PAGE = Page("docs/tutorials/your-own-service.md")
+PAGE = Page("docs/start/first-application.md")
 FOLDER = "../hello"
 
 
@@ -67,10 +67,9 @@ def test_from_a_compose_file_to_a_public_address_with_a_database(site: Site, fol
     assert "(2 rows)" in run(psql, stdin="TABLE visit;")
 
     databases = site.sql("SELECT datname FROM pg_database")
-    converge, remove = commands(6)
-    with record.changed(record.file_of(site.inventory), "hello", [], {}):
-        run(converge)
+    remove, delete = commands(6)
+    run(f"{remove} --confirm lab")
     assert "Welcome, visitor" not in run(f"{curl} --insecure")
     assert site.sql("SELECT datname FROM pg_database") == databases
-    run(f"{remove} --confirm lab")
+    run(f"{delete} --confirm lab")
     assert len(site.sql("SELECT datname FROM pg_database")) == len(databases) - 1
