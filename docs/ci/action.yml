@@ -15,6 +15,9 @@ inputs:
   only-images:
     description: With `true`, release the images although more has changed in the Compose files.
     default: "false"
+  canary:
+    description: With `true`, try the images on one host first.
+    default: "false"
   engine:
     description: docker or podman.
     default: docker
@@ -47,7 +50,9 @@ runs:
         FREEHOLD_ENGINE: ${{ inputs.engine }}
         RELEASE_IMAGE: ${{ inputs.image }}
         RELEASE_ONLY_IMAGES: ${{ inputs.only-images }}
+        RELEASE_CANARY: ${{ inputs.canary }}
       run: |
         options=(--image="$RELEASE_IMAGE")
         if [ "$RELEASE_ONLY_IMAGES" = true ]; then options+=(--only-images); fi
+        if [ "$RELEASE_CANARY" = true ]; then options+=(--canary); fi
         "$RUNNER_TEMP/freehold/bin/freehold" release "${options[@]}"
