@@ -14,9 +14,8 @@ from freehold.model.service import Service
 
 SCHEMA = paths.HOME / "docs/reference/services.schema.json"
 # The comment before a table names `service`, the key of a service whose own keys it shows, or a table of needs_docs.
-HOW_TOS = ("tasks", "commands-and-schedules")
 EDGE_PAGES = ("deploy/domains.md", "deploy/protection.md", "reference/edge.md")
-PAGES = ("reference/services.md", *EDGE_PAGES, *(f"how-to/{name}.md" for name in HOW_TOS))
+PAGES = ("reference/services.md", *EDGE_PAGES, "deploy/jobs.md")
 LINK = re.compile(r"\[([^\]]*)\]\([^)]*\)")
 # Any value in an inventory can be a template.
 TEMPLATE = {"type": "string", "pattern": r"\{[{%]"}

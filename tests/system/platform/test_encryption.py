@@ -101,7 +101,7 @@ def key(site: Site) -> bytes:
 
 
 def test_the_example_of_the_docs_works(site: Site) -> None:
-    (example,) = re.findall(r"(?s)```python\n(.*?)```", (ROOT / "docs/how-to/encryption.md").read_text("utf-8"))
+    (example,) = re.findall(r"(?s)```python\n(.*?)```", (ROOT / "docs/deploy/secrets.md").read_text("utf-8"))
     assert inside(site, NAME, example) == "Ada Byron"
     made = ask(site, f"transit/datakey/plaintext/{NAME}", {})[1]
     assert decrypted(site, made["ciphertext"]) == made["plaintext"]
