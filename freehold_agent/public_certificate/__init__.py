@@ -1,1 +1,1 @@
-"""The certificate of a public authority, which one edge host orders and all of them share (decision 55)."""
+"""The certificate of a public authority, which one edge host orders and all of them share (decision 56)."""
