@@ -45,7 +45,7 @@ def test_commands_and_their_options_exist(page: str) -> None:
     assert {line: words for line in lines if (words := unknown(line))} == {}
 
 
-@pytest.mark.parametrize("page", [page for page in PAGES if not page.startswith("docs/contributing/")])
+@pytest.mark.parametrize("page", [page for page in PAGES if not page.startswith("docs/contributing")])
 def test_make_is_only_for_the_first_steps_and_for_contributors(page: str) -> None:
     """Users of the package have no Makefile."""
     lines = code((ROOT / page).read_text(encoding="utf-8"))

@@ -16,7 +16,7 @@ from freehold.dev.testing import tracked
 from tests import ROOT
 from tests.static.inventory.conftest import Inventory
 
-GUIDE = (ROOT / "docs/contributing/add-a-need.md").read_text(encoding="utf-8")
+GUIDE = (ROOT / "docs/contributing.md").read_text(encoding="utf-8")
 TRACING = '''
 from freehold.model.need import OwnNeed
 
