@@ -20,7 +20,7 @@ def sections(page: Path) -> dict[str, str]:
 
 def code(step: Literal["Look", "Fix"]) -> list[str]:
     """Return the code in one kind of step of all runbooks, each piece once."""
-    found = set()
+    found: set[str] = set()
     for page in PAGES:
         for text in re.findall(rf"(?ms)^\*\*{step}\b(.*?)(?=^\*\*Fix\b|^## |\Z)", page.read_text(encoding="utf-8")):
             for block, inline in CODE.findall(text):
