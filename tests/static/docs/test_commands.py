@@ -10,7 +10,7 @@ from freehold.dev.testing import tracked
 from tests import ROOT
 
 PAGES = tracked("*.md")
-FIRST_STEPS = {"README.md": {"make", "make up", "make test"}, "docs/how-to/install.md": {"make venv"}}
+FIRST_STEPS = {"README.md": {"make", "make up", "make test"}, "docs/start/servers.md": {"make venv"}}
 CODE = re.compile(r"^ *```\w*\n(.*?)^ *```|<!--.*?-->|`([^`]+)`|^ {4,}([^`\n]+)$", re.DOTALL | re.MULTILINE)
 # A program at the start of a line, or after what starts another command.
 START = r"(?:^|\$\(|&& |\| |/bin/|^(?:[A-Z_]+=\S+ )+)"
@@ -45,7 +45,7 @@ def test_commands_and_their_options_exist(page: str) -> None:
     assert {line: words for line in lines if (words := unknown(line))} == {}
 
 
-@pytest.mark.parametrize("page", [page for page in PAGES if not page.startswith("docs/contributing/")])
+@pytest.mark.parametrize("page", [page for page in PAGES if not page.startswith("docs/contributing")])
 def test_make_is_only_for_the_first_steps_and_for_contributors(page: str) -> None:
     """Users of the package have no Makefile."""
     lines = code((ROOT / page).read_text(encoding="utf-8"))
