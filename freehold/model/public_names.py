@@ -1,4 +1,4 @@
-"""Which host names get a certificate of a public authority (docs/how-to/certificates-and-secrets.md)."""
+"""Which host names get a certificate of a public authority (docs/deploy/domains.md)."""
 
 import re
 from collections.abc import Iterable, Mapping
@@ -71,5 +71,5 @@ def missing_certificate(host: str, variables: Mapping[str, Any]) -> str:
         return ""
     return (
         f"{name} gets no certificate that browsers trust. In the inventory, {', and '.join(needed)} "
-        "(docs/how-to/certificates-and-secrets.md)"
+        "(docs/deploy/domains.md)"
     )

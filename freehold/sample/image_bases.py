@@ -1,4 +1,8 @@
-"""What the shop's image is built on: Debian's packages where this machine can install them, or a published image."""
+"""What the shop's image is built on: Debian's packages where this machine can install them, or a published image.
+
+The published image is untested, and the shop starts more slowly on it. A name keeps its first image until
+orders/published.json is removed from the cache folder.
+"""
 
 import gzip
 import hashlib

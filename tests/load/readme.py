@@ -1,4 +1,4 @@
-"""Writes the result of `make bench` into the README."""
+"""Writes the result of `make bench` into the README. docs/reference/measurements.md must then follow."""
 
 import re
 import textwrap

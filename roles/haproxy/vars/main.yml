@@ -31,6 +31,7 @@ __haproxy_acme_account: "{{ haproxy_acme_account_secret | freehold.platform.acme
 __haproxy_health_port: 8404
 # As HAProxy sees it, inside `topology_edge_sockets`.
 __haproxy_checks_socket: /checks.sock
+# The edge notices only after this many checks that a host refuses new connections.
 __haproxy_checks_per_connection: 30
 __haproxy_checked_hosts: >-
   {{ (__haproxy_backends | map(attribute='group') + topology_tcp.entries | map(attribute='hosts'))

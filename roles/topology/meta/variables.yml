@@ -157,7 +157,7 @@ argument_specs:
         elements: str
       topology_ports:
         description: >-
-          All ports of the platform, by name. The firewall follows them (docs/reference/network.md shows how to change
+          All ports of the platform, by name. The firewall follows them (docs/reference/inventory.md shows how to change
           one).
         type: dict
       topology_components:

@@ -283,4 +283,4 @@ __valkey_rules:
       or __valkey_own_ports | intersect(topology_access | map(attribute='ports') | flatten) | length == 2
     msg: >-
       For services that need Valkey, topology_ports must have valkey_own and valkey_sentinel, and topology_access must
-      open the 200 ports after each. docs/reference/network.md shows how to keep the defaults.
+      open the 200 ports after each. docs/reference/inventory.md shows how to keep the defaults.
