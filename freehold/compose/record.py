@@ -50,7 +50,7 @@ def file_of(inventory: str) -> Path:
     return paths.inventory(inventory) / FOLDER / "compose.yml"
 
 
-class _Loader(getattr(yaml, "CSafeLoader", yaml.SafeLoader)):  # type: ignore[misc]
+class _Loader(yaml.CSafeLoader):
     """Also reads the texts that are marked for Ansible."""
 
 

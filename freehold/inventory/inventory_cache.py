@@ -181,7 +181,7 @@ def _content(file: Path) -> bytes:
 def _without_releases(text: bytes) -> object:
     """Return the entries of Compose projects without the keys OF_A_RELEASE, or all of a file that has another form."""
     try:
-        projects = yaml.load(text, getattr(yaml, "CBaseLoader", yaml.BaseLoader))["topology_compose_services"]  # noqa: S506
+        projects = yaml.load(text, yaml.CBaseLoader)["topology_compose_services"]  # noqa: S506
         return {
             project: [{key: one[key] for key in one if key not in OF_A_RELEASE} for one in entries]
             for project, entries in projects.items()

@@ -45,7 +45,7 @@ def yaml_error(folder: Path, *, decrypt: bool) -> str:
             with suppress(ValueError):
                 json.loads(content)
                 continue
-            yaml.compose(content, getattr(yaml, "CBaseLoader", yaml.BaseLoader))
+            yaml.compose(content, yaml.CBaseLoader)
         except OSError:
             continue
         except yaml.YAMLError as error:

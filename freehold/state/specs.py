@@ -32,7 +32,7 @@ def roles() -> list[Role]:
 
 def _load(file: Path) -> dict[str, Any]:
     """Return the content of a file. Some builds of PyYAML lack the faster parser."""
-    return yaml.load(file.read_text(), getattr(yaml, "CSafeLoader", yaml.SafeLoader)) or {}  # noqa: S506  (safe)
+    return yaml.load(file.read_text(), yaml.CSafeLoader) or {}
 
 
 def read(path: Path) -> Role:

@@ -170,7 +170,7 @@ def _read(file: Path) -> tuple[list[dict[str, Any]], str]:
         try:
             document = json.loads(file.read_bytes())
         except ValueError:
-            document = yaml.load(file.read_bytes(), getattr(yaml, "CSafeLoader", yaml.SafeLoader))  # noqa: S506  (safe)
+            document = yaml.load(file.read_bytes(), yaml.CSafeLoader)
     except (yaml.YAMLError, RecursionError, ValueError, OSError) as error:
         return [], f"must be JSON or YAML in UTF-8: {' '.join(str(error).split())}"
     is_known = isinstance(document, Mapping) and str(document.get("openapi")).startswith("3.")

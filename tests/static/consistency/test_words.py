@@ -19,7 +19,7 @@ CODE = re.compile(
 INDENT = re.compile(r"^ +", re.MULTILINE)
 VALUE = "`...`"  # what a message has in place of a computed value
 NAME = "name: "
-LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
+LOADER = yaml.CSafeLoader
 
 Text = tuple[Path, int, str]  # file, number of the first line, text
 

@@ -101,7 +101,7 @@ def shown(text: str) -> str:
 
 def as_text(value: object) -> str:
     """Return data as YAML, with sorted keys."""
-    dumper = getattr(yaml, "CSafeDumper", yaml.SafeDumper)
+    dumper = yaml.CSafeDumper
     return yaml.dump(json.loads(json.dumps(value)), Dumper=dumper, default_flow_style=None, width=120)
 
 
