@@ -120,12 +120,15 @@ def mapping_of(item: Form, right: str) -> Form:
     return Form(read, right)
 
 
+def is_true(value: object) -> bool:
+    """Return whether a value is one of Ansible's spellings of true. `SWITCH` also refuses what is not false."""
+    return str(value).strip().lower() in ("true", "yes", "on", "y", "t", "1", "1.0")
+
+
 def _switch(value: object) -> bool:
-    """Return a truth value. These are the spellings that Ansible accepts."""
-    word = str(value).strip().lower()
-    if word not in ("true", "yes", "on", "y", "t", "1", "1.0", "false", "no", "off", "n", "f", "0", "0.0"):
+    if not is_true(value) and str(value).strip().lower() not in ("false", "no", "off", "n", "f", "0", "0.0"):
         raise ValueError(value)
-    return word in ("true", "yes", "on", "y", "t", "1", "1.0")
+    return is_true(value)
 
 
 def _decimal(value: object) -> float:

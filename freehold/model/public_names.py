@@ -5,7 +5,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 from urllib.parse import urlsplit
 
-from freehold.model import forms
+from freehold.model.forms import is_true
 from freehold.model.routes import is_wildcard, wildcard_of
 
 # What `missing_certificate` needs of an edge host.
@@ -21,13 +21,6 @@ def _is_public(name: str) -> bool:
     return bool(re.fullmatch(_NAME, name)) and not name.endswith(_RESERVED)
 
 
-def _is_on(value: object) -> bool:
-    try:
-        return bool(forms.SWITCH.read(value))
-    except ValueError:
-        return False
-
-
 def acme_names(others: Iterable[str], urls: Iterable[str], *, acme: object, routes: object, dns: object) -> list[str]:
     """Return the default of `haproxy_acme_names`, for the names of routes and redirects and the platform's `urls`.
 
@@ -35,7 +28,7 @@ def acme_names(others: Iterable[str], urls: Iterable[str], *, acme: object, rout
     """
     own = [urlsplit(url).hostname or "" for url in urls]
     names = [name for name in map(str.lower, others) if name not in own and (dns or not is_wildcard(name))]
-    names = own * _is_on(acme) + [name for name in names if _is_public(name) or not _is_on(routes)]
+    names = own * is_true(acme) + [name for name in names if _is_public(name) or not is_true(routes)]
     # An authority refuses a name next to its wildcard.
     return [name for name in dict.fromkeys(names) if is_wildcard(name) or wildcard_of(name) not in names]
 
@@ -58,10 +51,10 @@ def missing_certificate(host: str, variables: Mapping[str, Any]) -> str:
         return f"{name} gets your own certificate: check that the file in `haproxy_certificate` has this name"
     if not _is_public(name):
         return f"{name} gets no certificate that browsers trust, because it is no name of the public DNS"
-    if not _is_on(variables.get("haproxy_acme")):
+    if not is_true(variables.get("haproxy_acme")):
         if name in own:
             needed.append("add `haproxy_acme: true`")
-        elif not _is_on(variables.get("topology_is_public") if routes == "" else routes):
+        elif not is_true(variables.get("topology_is_public") if routes == "" else routes):
             needed.append("add `haproxy_acme_routes: true`")
     if listed and not {name, wildcard_of(name)} & set(listed):
         needed.append("add the name to `haproxy_acme_names`")

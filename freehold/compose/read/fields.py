@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from freehold.errors import UserError
-from freehold.model.forms import visible
+from freehold.model.forms import SWITCH, visible
 
 NUMBER = r"(?:[0-9]{1,15}(?:\.[0-9]*)?|\.[0-9]+)"
 SECONDS = {"us": 1e-6, "ms": 1e-3, "s": 1, "m": 60, "h": 3600}
@@ -33,8 +33,10 @@ class Fields:
 
     def flag(self, key: str, *, default: bool = False) -> bool:
         """Return true or false."""
-        text = self.text(key, "(?i)true|false|yes|no|on|off", "true or false")
-        return text.lower() in ("true", "yes", "on") if text else default
+        try:
+            return bool(SWITCH.read(self.values.get(key) or default))
+        except ValueError:
+            raise self.wrong(key, SWITCH.right) from None
 
     def below(self, key: str, short: str = "") -> Fields:
         """Return a mapping. A text instead of it is the value of the key `short`."""

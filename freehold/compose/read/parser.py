@@ -18,7 +18,7 @@ from freehold.compose.read import outline, program
 from freehold.compose.read.outline import names_in
 from freehold.compose.read.texts import MAX_BYTES, read_text
 from freehold.errors import UserError
-from freehold.model.forms import visible
+from freehold.model.forms import is_true, visible
 
 # Forty lines of `A=$A$A` would take a terabyte.
 MAX_MEMORY, MAX_CPU_SECONDS = 2**29, 30
@@ -82,7 +82,7 @@ class Parser:
         """Return those of COMPOSE_ENV_FILES, whose paths begin at `start`, or else .env. The last one counts most."""
         if listed := self.shell.get(ENV_FILES):
             return [Path(os.path.normpath(start / name)) for name in listed.split(",") if name]
-        is_off = self.shell.get("COMPOSE_DISABLE_ENV_FILE", "").lower() in ("1", "t", "true")
+        is_off = is_true(self.shell.get("COMPOSE_DISABLE_ENV_FILE"))
         return [file] if (file := self.folder / ".env").is_file() and not is_off else []
 
     def add_dotenv(self, files: Sequence[Path]) -> None:

@@ -23,6 +23,7 @@ from freehold.errors import UserError
 from freehold.images.image_names import ARCHITECTURES
 from freehold.lab import Lab, lab_name
 from freehold.model.components import COMPONENTS
+from freehold.model.forms import is_true
 from freehold.operations.platform import changed_images, converge, site_name
 from freehold.operations.platform.broken import Broken
 from freehold.running.site_proxy import avoids_proxy, private_address
@@ -310,7 +311,7 @@ def _is_hidden(inventory: str) -> bool:
 def order_command(inventory: str, authority: Path) -> str:
     """Return the line that sends an order to the system."""
     found = _edge(inventory)
-    is_public = found["haproxy_certificate"] or str(found["haproxy_acme"]).lower() in ("true", "yes", "1")
+    is_public = found["haproxy_certificate"] or is_true(found["haproxy_acme"])
     trusted = "" if is_public else f"--cacert {shlex.quote(str(paths.short(authority)))} "
     direct = "--noproxy '*' " if avoids_proxy(found["topology_url"]) else ""
     if _is_hidden(inventory):

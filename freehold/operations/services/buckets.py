@@ -13,6 +13,7 @@ from freehold.connect import ssh
 from freehold.errors import UserError, WrongValueError
 from freehold.inventory import resolved, vault_secrets
 from freehold.inventory.inventory_cache import Part, Variables, first_with, on_first
+from freehold.model.forms import is_true
 from freehold.model.needs.bucket import bucket_keys
 
 PROGRAM = "/usr/local/lib/freehold/swift-node"
@@ -22,7 +23,7 @@ LISTS = "{'all': topology_all_buckets, 'of_volumes': topology_needs.volume_bucke
 def _buckets(hosts: Variables) -> dict[str, Any]:
     edge = first_with(hosts, "resolved_buckets", "edge")
     lists = edge["resolved_buckets"]
-    is_public = edge["haproxy_certificate"] or str(edge["haproxy_acme"]).lower() in ("true", "yes", "1")
+    is_public = edge["haproxy_certificate"] or is_true(edge["haproxy_acme"])
     return {
         "hosts": list(edge["topology_storage_hosts"]),
         "all": [str(bucket["name"]) for bucket in lists["all"]],

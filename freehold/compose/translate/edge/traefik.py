@@ -11,6 +11,7 @@ import yaml
 from freehold.compose.read.service import Service
 from freehold.compose.translate.edge.proxy_files import Files
 from freehold.compose.translate.edge.routing import FORWARDED, HEADERS, REDIRECT, Routing
+from freehold.model.forms import is_true
 
 type Settings = dict[str, str]
 # Routers, services and middlewares, by their kind and NAME@PROVIDER. One from labels has the service with these.
@@ -43,7 +44,6 @@ _MIDDLEWARE = (
 )
 # Nothing else shows who reaches the entry points of a Traefik outside the file.
 _USUAL = {"web": ":80", "http": ":80", "websecure": ":443", "https": ":443"}
-_TRUE = ("true", "t", "1", "yes", "on")
 
 
 def read(routing: Routing, files: Files | None) -> None:
@@ -132,7 +132,7 @@ def _is_watched(labels: Settings, settings: Settings) -> bool:
     wanted = re.fullmatch(_CONSTRAINT, settings.get("providers.docker.constraints", ""))
     is_enabled = labels.get("traefik.enable", settings.get("providers.docker.exposedbydefault", "true"))
     is_chosen = not wanted or labels.get(wanted[1].lower()) == wanted[2]
-    return is_enabled.lower() in _TRUE and is_chosen and providers != {"file"}
+    return is_true(is_enabled) and is_chosen and providers != {"file"}
 
 
 def _names(text: str) -> list[str]:
@@ -177,7 +177,7 @@ def _listeners(router: Settings, settings: Settings | None) -> tuple[list[str], 
         return {one[1]: value for name, value in (settings or {}).items() if (one := re.fullmatch(pattern, name))}
 
     addresses = _USUAL if settings is None else of("address") or {"http": ":80"}
-    defaults = [name for name, value in of("asdefault").items() if value.lower() in _TRUE]
+    defaults = [name for name, value in of("asdefault").items() if is_true(value)]
     names = _names(router.get("entrypoints", "")) or defaults or [*addresses]
     serving = [name for name in names if name in addresses and name not in of(r"http\.redirections\..*")]
     return [addresses[name] for name in serving], [f"entrypoints={name}" for name in names if name not in addresses]
