@@ -1,11 +1,10 @@
 """Keep what Ansible has evaluated of an inventory in its state folder, until something changes that it depends on."""
 
-import hashlib
 import json
 import os
 import re
 import time
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -15,7 +14,8 @@ import yaml
 
 from freehold import files, paths
 from freehold.connect import playbooks
-from freehold.state import service_numbers, specs, state_folders
+from freehold.state import checksums, service_numbers, specs, state_folders
+from freehold.state.checksums import content
 
 FOLDER = "resolved"
 COMPOSE = "group_vars/all/compose.yml"
@@ -25,11 +25,7 @@ OF_A_RELEASE = frozenset({"image", "archive", "settings", "files"})
 STATE = ("lab.json", "hosts.json", "secrets.yml", "recovery-sheet.confirmed")
 STATE_OF_SERVICES = ("images.json", service_numbers.FILE)
 # The code that evaluates an inventory.
-PROGRAM = (
-    paths.ROLES / "topology",
-    *(paths.COLLECTION / "plugins" / kind for kind in ("filter", "inventory")),
-    *(paths.PACKAGE / package for package in ("controller", "cost", "model", "operations", "sample", "service_data")),
-)
+PROGRAM = (paths.PACKAGE, paths.ROLES / "topology", paths.COLLECTION / "plugins")
 SETTINGS = re.compile(r"ANSIBLE_(?!VAULT_|CONFIG$)\w+|FREEHOLD_LAB|FREEHOLD_LAYOUT|HOME")
 # A plugin, a script or a lookup whose answer can change while all files stay the same, such as a list of AWS instances.
 ASKS_ELSEWHERE = re.compile(
@@ -93,7 +89,7 @@ def of_playbook[T](inventory: str, name: str, run: Callable[[], tuple[T, str]]) 
     if not (cache := _Cache.of(inventory)):
         return run()[0]
     code = [paths.COLLECTION / "playbooks" / f"{name}.yml", *sorted(paths.ROLES.glob("*/*/main.yml"))]
-    keys = {name: _checksum(cache.of_releases, [(file, file.stat().st_mtime_ns) for file in code])}
+    keys = {name: checksums.of(cache.of_releases, [(file, file.stat().st_mtime_ns) for file in code])}
     found: dict[str, T] = cache.current(keys)
     if not found:
         found[name], state = run()
@@ -118,25 +114,25 @@ class _Cache:
 
     def __init__(self, source: Path, folder: Path, state: Path) -> None:
         self._state = state
-        texts = {file: _content(file) for file in _below(folder, without=state) if file != folder / COMPOSE}
+        texts = {file: content(file) for file in checksums.below(folder, without=state) if file != folder / COMPOSE}
         self._seconds = ELSEWHERE_SECONDS if any(map(ASKS_ELSEWHERE.search, texts.values())) else float("inf")
         # A variable of the environment counts if the inventory names it.
         named = {word.decode() for text in texts.values() for word in re.findall(rb"""["'](\w+)["']""", text)}
         applications = [paths.ROLES / name for name in specs.applications()]
-        self.of_hosts = _checksum(
+        self.of_hosts = checksums.of(
             source,
             texts,
-            [paths.project(), _content(paths.project() / "ansible.cfg")],
+            [paths.project(), content(paths.project() / "ansible.cfg")],
             sorted(item for item in os.environ.items() if item[0] in named or SETTINGS.fullmatch(item[0])),
-            [_content(state / name) for name in STATE],
+            [content(state / name) for name in STATE],
             sorted(file.name for file in state.glob("artifacts/*")),
-            [(file, file.stat().st_mtime_ns) for top in (*PROGRAM, *applications) for file in _below(top)],
+            checksums.of_code(*PROGRAM, *applications),
         )
-        compose = _content(folder / COMPOSE)
-        self.of_services = _checksum(
-            self.of_hosts, _without_releases(compose), [_content(state / name) for name in STATE_OF_SERVICES]
+        compose = content(folder / COMPOSE)
+        self.of_services = checksums.of(
+            self.of_hosts, _without_releases(compose), [content(state / name) for name in STATE_OF_SERVICES]
         )
-        self.of_releases = _checksum(self.of_services, compose)
+        self.of_releases = checksums.of(self.of_services, compose)
 
     @classmethod
     def of(cls, inventory: str) -> _Cache | None:
@@ -164,20 +160,6 @@ class _Cache:
                 files.replace(self._state / FOLDER / f"{name}.json", json.dumps(kept), files.PRIVATE)
 
 
-def _below(top: Path, without: Path | None = None) -> Iterator[Path]:
-    """Yield the files below a folder in a fixed order, without hidden ones."""
-    for parent, folders, names in os.walk(top, followlinks=True):
-        folders[:] = sorted(one for one in folders if not one.startswith((".", "__")) and Path(parent, one) != without)
-        yield from (Path(parent, name) for name in sorted(names) if not name.startswith("."))
-
-
-def _content(file: Path) -> bytes:
-    try:
-        return file.read_bytes()
-    except OSError:
-        return b""
-
-
 def _without_releases(text: bytes) -> object:
     """Return the entries of Compose projects without the keys OF_A_RELEASE, or all of a file that has another form."""
     try:
@@ -188,7 +170,3 @@ def _without_releases(text: bytes) -> object:
         }
     except yaml.YAMLError, KeyError, TypeError, AttributeError:
         return text
-
-
-def _checksum(*values: object) -> str:
-    return hashlib.sha256(ascii(values).encode()).hexdigest()

@@ -1,15 +1,16 @@
 """Remember which inventory this controller has applied, so that a deploy can leave out what it does not change."""
 
-import hashlib
 import re
 from contextlib import suppress
 from pathlib import Path
 
 from freehold import files, paths
-from freehold.state import state_folders
+from freehold.state import checksums, state_folders
+from freehold.state.checksums import content
 
 FILE = "converged"
 COMPOSE = "compose.yml"
+PROGRAM = (paths.ROLES, paths.COLLECTION / "playbooks", paths.COLLECTION / "plugins", paths.PACKAGE / "model")
 # A release changes only these lines.
 IMAGE = re.compile(rb"(?m)^[ -]+\"?image\"?: .*$")
 
@@ -17,12 +18,9 @@ IMAGE = re.compile(rb"(?m)^[ -]+\"?image\"?: .*$")
 def checksum(inventory: str) -> str:
     """Return a checksum of an inventory without the images of Compose projects, and of the code that applies it."""
     folder, state = paths.inventory(inventory).resolve(), _state(inventory)
-    own = [file for file in sorted(folder.rglob("[!.]*")) if file.is_file() and state not in file.parents]
-    own += [state / "secrets.yml"] if state and (state / "secrets.yml").exists() else []
-    texts = [(file, IMAGE.sub(b"", file.read_bytes()) if file.name == COMPOSE else file.read_bytes()) for file in own]
-    tops = (paths.ROLES, paths.COLLECTION / "playbooks", paths.COLLECTION / "plugins", paths.PACKAGE / "model")
-    code = (file for top in tops for file in sorted(top.rglob("*")) if file.is_file() and file.suffix != ".pyc")
-    return hashlib.sha256(ascii([texts, [(file, file.stat().st_mtime_ns) for file in code]]).encode()).hexdigest()
+    own = [*checksums.below(folder, without=state), *([state / "secrets.yml"] if state else [])]
+    texts = [(file, IMAGE.sub(b"", content(file)) if file.name == COMPOSE else content(file)) for file in own]
+    return checksums.of(texts, checksums.of_code(*PROGRAM))
 
 
 def last(inventory: str) -> str:

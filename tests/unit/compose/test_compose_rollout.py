@@ -10,7 +10,7 @@ from freehold.compose.inventory import Inventory
 from freehold.compose.plan import Plan
 from freehold.deploy.rollout import Change, checksum
 from freehold.model.effects import PARTS
-from freehold.state import converged
+from freehold.state import checksums, converged
 
 WEB = {"name": "a-web", "image": "a@1", "settings": {"A": "1"}, "routes": [{"path": "/"}]}
 STORED = {"a-web": {"BY_HAND": "1"}, "b-web": {"KEY": "2"}}
@@ -74,6 +74,18 @@ def test_only_an_image_leaves_the_checksum_of_the_inventory_as_it_is(tmp_path, m
     assert with_entry(image="a@2") == first != with_entry(routes=[])
     file.with_name("main.yml").write_text("topology_vip: 192.0.2.1\n", "utf-8")
     assert with_entry() != first
+
+
+def test_the_checksum_follows_links_in_the_inventory_and_to_the_agent(tmp_path, monkeypatch):
+    monkeypatch.setattr(paths, "inventory", lambda _: tmp_path / "shop")
+    for name in ("shop", "shared"):
+        (tmp_path / name).mkdir()
+    (tmp_path / "shop/group_vars").symlink_to(tmp_path / "shared")
+    first = converged.checksum("shop")
+    (tmp_path / "shared/all.yml").write_text("topology_vip: 192.0.2.1\n", "utf-8")
+    assert converged.checksum("shop") != first
+    code = {file.resolve() for top in converged.PROGRAM for file in checksums.below(top)}
+    assert paths.HOME / "freehold_agent/etcd.py" in code
 
 
 def test_the_next_deploy_finds_the_checksum_of_this_one():
