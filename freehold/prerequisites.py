@@ -39,7 +39,6 @@ IMAGE = {
 LAB = {
     **IMAGE,
     "podman": "podman",
-    "skopeo": "skopeo",
     "runc": "runc",
     "/usr/lib/podman/netavark": "netavark",
     "/usr/lib/podman/aardvark-dns": "aardvark-dns",

@@ -46,18 +46,16 @@ def read(blobs: Blobs, digest: str) -> bytes:
 
 @dataclass(frozen=True)
 class Folder:
-    """A folder with a file for each blob, as skopeo writes it with `dir:`, or an OCI layout."""
+    """A folder with a file for each blob, as `image_layers.pack` writes it, or an OCI layout."""
 
     path: Path
 
     def open(self, digest: str) -> IO[bytes]:
         """Return a manifest, a configuration or a layer."""
         name = digest.removeprefix("sha256:")
-        for file in (self.path / name, self.path / f"{name}.manifest.json", self.path / "blobs/sha256" / name):
+        for file in (self.path / name, self.path / "blobs/sha256" / name):
             if file.exists():
                 return file.open("rb")
-        if (file := self.path / "manifest.json").exists() and digest_of(file.read_bytes()) == digest:
-            return file.open("rb")
         raise LackingError(f"this machine lacks {digest}")
 
 

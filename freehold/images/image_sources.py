@@ -1,19 +1,23 @@
-"""Read images from other registries: with the user's skopeo, which has their settings, or else with a pinned crane.
+"""Read images from other registries with crane, and with the user's logins.
 
 A source is `docker://` and the name of an image.
 """
 
+import json
 import os
 import platform
+import re
 import shlex
 import shutil
 import subprocess
+import tempfile
 from pathlib import Path
 
-from freehold import artifacts
+from freehold import artifacts, files
 from freehold.errors import UserError
 
-SECONDS, DOWNLOAD_RETRIES = 120, 3
+SECONDS = 120
+DOCKER_HUB = "https://index.docker.io/v1/"
 CRANE_VERSION = "0.22.1"
 CRANE_CHECKSUMS = {
     "Linux_x86_64": "0ab7a1d6932a213aed964ce97666c3077fe691c8606413674a8b3e0b9ec4cda0",
@@ -34,30 +38,21 @@ class UnreadableError(UserError):
 
 def read(source: str, *, config: bool = False) -> bytes:
     """Return the manifest of an image, or its configuration."""
-    if program := _skopeo():
-        command, login = [*program, "inspect", "--raw", *["--config"] * config, source], "skopeo login REGISTRY"
-    else:
-        command = [crane(), "config" if config else "manifest", source.removeprefix("docker://")]
-        login = f"{shlex.quote(command[0])} auth login REGISTRY --username NAME --password-stdin"
     try:
-        done = subprocess.run(command, capture_output=True, timeout=SECONDS, check=False)
+        done = _run("config" if config else "manifest", source, seconds=SECONDS)
     except subprocess.TimeoutExpired:
         raise UnreadableError(f"{source} did not answer within {SECONDS} s.") from None
     if done.returncode:
-        advice = f"Check its name. If it is private, run `docker login` or `{login}` on this machine."
+        login = f"{shlex.quote(done.args[0])} auth login REGISTRY --username NAME --password-stdin"
+        advice = f"Check its name. If it is private, run `docker login`, `podman login` or `{login}` on this machine."
         raise UnreadableError(f"Cannot read {source}. {advice}\n{done.stderr.decode(errors='replace').strip()}")
     return done.stdout
 
 
 def download(source: str, folder: str, seconds: int) -> None:
     """Write an image with all its variants, unchanged, into an empty folder that `image_files.Folder` reads."""
-    if program := _skopeo():
-        options = ("--quiet", "--all", "--preserve-digests", "--remove-signatures", f"--retry-times={DOWNLOAD_RETRIES}")
-        command = [*program, "copy", *options, source, f"dir:{folder}"]
-    else:
-        command = [crane(), "pull", "--format=oci", source.removeprefix("docker://"), folder]
     try:
-        done = subprocess.run(command, capture_output=True, timeout=seconds, check=False)
+        done = _run("pull", source, folder, "--format=oci", seconds=seconds)
     except subprocess.TimeoutExpired:
         raise UserError(
             f"{source} was not downloaded within {seconds} s. On a slow line, raise registry_push_seconds."
@@ -66,12 +61,32 @@ def download(source: str, folder: str, seconds: int) -> None:
         raise UserError(f"{source} was not downloaded: {done.stderr.decode(errors='replace').strip()}")
 
 
-def _skopeo() -> list[str]:
-    """Return how a command of skopeo begins, or nothing if it is not installed."""
-    # Podman reads this variable, but skopeo 1.9 does not.
-    settings = [f"--registries-conf={file}"] if (file := os.environ.get("CONTAINERS_REGISTRIES_CONF")) else []
-    # By default, skopeo needs the user's policy file, which a controller may not have.
-    return ["skopeo", *settings, "--insecure-policy"] if shutil.which("skopeo") else []
+def _run(action: str, source: str, *more: str, seconds: int) -> subprocess.CompletedProcess[bytes]:
+    image, env = source.removeprefix("docker://"), dict(os.environ)
+    with tempfile.TemporaryDirectory() as folder:
+        # crane ignores Podman's logins as soon as Docker has a config.json.
+        if login := podman_login(image):
+            Path(folder, "config.json").write_text(json.dumps({"auths": login}), encoding="utf-8")
+            env["DOCKER_CONFIG"] = folder
+        command = [crane(), action, image, *more]
+        return subprocess.run(command, capture_output=True, timeout=seconds, env=env, check=False)
+
+
+def podman_login(image: str) -> dict[str, object]:
+    """Return what `podman login` or `skopeo login` has stored for an image, by Docker's name for its registry."""
+    parts = re.sub(r"(:[\w.-]+)?(@.*)?$", "", image).split("/")
+    running, home = os.environ.get("XDG_RUNTIME_DIR"), os.environ.get("XDG_CONFIG_HOME") or Path.home() / ".config"
+    # The order is that of containers-auth.json(5). A login can be for a part of a registry.
+    first = f"{running}/containers/auth.json" if running else f"/run/containers/{os.getuid()}/auth.json"
+    for file in (os.environ.get("REGISTRY_AUTH_FILE") or first, f"{home}/containers/auth.json"):
+        try:
+            logins = files.read_json(Path(file)).get("auths") or {}
+        except (OSError, ValueError, TypeError) as error:
+            raise UserError(f"Cannot read the registry logins in {file}: {error}") from None
+        for end in range(len(parts), 0, -1):
+            if login := logins.get("/".join(parts[:end])):
+                return {DOCKER_HUB if parts[0] == "docker.io" else parts[0]: login}
+    return {}
 
 
 def crane() -> str:
@@ -79,7 +94,7 @@ def crane() -> str:
     if found := shutil.which("crane"):
         return found
     system = f"{platform.system()}_{platform.machine().replace('aarch64', 'arm64')}"
-    advice = "Freehold reads images from other registries with skopeo or crane. Install one of them."
+    advice = "Freehold reads images from other registries with crane. Install it."
     if system not in CRANE_CHECKSUMS:
         raise UserError(f"{advice} Freehold has no download for {system}.")
     releases = "https://github.com/google/go-containerregistry/releases/download"

@@ -1,11 +1,15 @@
-"""OCI archives with at most one layer."""
+"""Write OCI archives with at most one layer, and push archives."""
 
 import hashlib
 import io
 import json
+import subprocess
 import tarfile
+import tempfile
 from collections.abc import Sequence
 from pathlib import Path
+
+from freehold.images import image_sources
 
 OCI = "application/vnd.oci.image"
 
@@ -52,3 +56,18 @@ def write(
         listed = variants if len(variants) == 1 else [add("index", {"manifests": variants})]
         add("index", {"manifests": listed}, "index.json")
     return str(file)
+
+
+def push(archive: str | Path, name: str, *, in_dockers_format: bool = False) -> str:
+    """Push an OCI archive to a registry on loopback, and return its digest there."""
+
+    def crane(*words: str) -> str:
+        return subprocess.run([image_sources.crane(), *words], stdout=subprocess.PIPE, text=True, check=True).stdout
+
+    with tempfile.TemporaryDirectory() as folder, tarfile.open(archive) as tar:
+        tar.extractall(folder, filter="data")
+        pushed = crane("push", folder, name)
+        if in_dockers_format:
+            crane("pull", name, f"{folder}/docker.tar")
+            pushed = crane("push", f"{folder}/docker.tar", name)
+    return pushed.strip().partition("@")[2]

@@ -10,6 +10,7 @@ from pathlib import Path
 from freehold import prerequisites
 from freehold.terminal.progress import Phase
 from tests.support import ports, watch
+from tests.support.archives import push
 
 
 @contextmanager
@@ -39,8 +40,7 @@ def served(archives: Mapping[str, Path], folder: Path) -> Iterator[Path]:
         try:
             watch.wait_for(silence, pause=0.2)
             for name, archive in archives.items():
-                copy = ["skopeo", "--insecure-policy", "copy", "--quiet", "--dest-tls-verify=false"]
-                subprocess.run([*copy, f"oci-archive:{archive}", f"docker://{address}/library/{name}"], check=True)
+                push(archive, f"{address}/library/{name}")
             yield settings
         finally:
             registry.terminate()

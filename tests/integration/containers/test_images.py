@@ -16,7 +16,7 @@ from freehold.compose.read.service import Declared, Source
 from freehold.connect import lines
 from freehold.deploy import from_compose, images, publishing, releases, sources
 from freehold.errors import UserError
-from freehold.images import engine, image_files, image_names, image_sources
+from freehold.images import engine, image_files, image_names
 from freehold.terminal.progress import Phase
 from tests.integration.containers import registry_hosts
 from tests.integration.containers.registry_hosts import Host
@@ -111,20 +111,11 @@ def test_the_image_is_built_for_the_hosts(hosts: Hosts, source: Source) -> None:
     assert engine.inspect(TAG).architecture == image_names.architecture(machine)
 
 
-@pytest.mark.parametrize("has_skopeo", [True, False])
-def test_an_image_of_a_registry_needs_no_engine(
-    hosts: Hosts, source: Source, monkeypatch: pytest.MonkeyPatch, *, has_skopeo: bool
-) -> None:
+def test_an_image_of_a_registry_needs_no_engine(hosts: Hosts, source: Source, monkeypatch: pytest.MonkeyPatch) -> None:
     name = f"{hosts['b'].address}/vendor/database:1"
     podman("build", f"--tag={TAG}", str(source.context))
     podman("push", "--tls-verify=false", TAG, name)
-    (settings := image_files.scratch().with_name("registries.conf")).write_text(
-        f'[[registry]]\nlocation = "{hosts["b"].address}"\ninsecure = true\n', "utf-8"
-    )
-    monkeypatch.setenv("CONTAINERS_REGISTRIES_CONF", str(settings))
     monkeypatch.delattr(engine, "_run")
-    if not has_skopeo:
-        monkeypatch.setattr(image_sources, "_skopeo", list)
     found = deploy({"a": hosts["a"]}, Source(name))
     assert (found.declared, hosts["a"].holds(found.name)) == (Declared(("/data",), (80,)), True)
     assert image_names.declared_volumes(image_names.resolve(name, "", [], lambda _: False)) == ["/data/"]

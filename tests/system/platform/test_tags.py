@@ -2,7 +2,6 @@
 
 import json
 import socket
-import subprocess
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -10,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from freehold.errors import UserError
-from freehold.images import image_names
+from freehold.images import image_names, image_sources
 from freehold.lab import hosts
 from freehold.lab.podman import podman
 from freehold.operations.platform import changed_images
@@ -38,21 +37,19 @@ class Vendor:
 
     def publish(self, tag: str, label: str, added: dict[str, Path] | None = None) -> str:
         """Push another image, in Docker's format as most vendors do. Return the name that the platform gives it."""
-        archive, digest = self.folder / "image.tar", self.folder / "digest"
-        images.variant(self.base, archive, label, added)
-        copy = ["skopeo", "--insecure-policy", "copy", "--format=v2s2", "--dest-tls-verify=false"]
-        target = f"docker://{self.address}/acme/shop:{tag}"
-        subprocess.run([*copy, f"--digestfile={digest}", f"oci-archive:{archive}", target], check=True)
-        return f"{REPOSITORY}@{digest.read_text(encoding='ascii')}"
+        images.variant(self.base, archive := self.folder / "image.tar", label, added)
+        digest = archives.push(archive, f"{self.address}/acme/shop:{tag}", in_dockers_format=True)
+        return f"{REPOSITORY}@{digest}"
 
 
 @pytest.fixture
 def vendor(site: Site, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Vendor]:
     """Run the registry from the image of the lab's hosts, as the mirror of a name that does not exist."""
     (port,) = ports.free(1)
-    address, settings = f"127.0.0.1:{port}", tmp_path / "registries.conf"
-    settings.write_text(f'[[registry]]\nprefix = "{REGISTRY}"\nlocation = "{address}"\ninsecure = true\n', "utf-8")
-    monkeypatch.setenv("CONTAINERS_REGISTRIES_CONF", str(settings))
+    address, crane = f"127.0.0.1:{port}", tmp_path / "crane"
+    crane.write_text(f'#!/bin/bash\nexec "{image_sources.crane()}" "${{@/#{REGISTRY}/{address}}}"\n', "utf-8")
+    crane.chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     config = {"version": "0.1", "storage": {"filesystem": {"rootdirectory": "/srv"}}, "http": {"addr": address}}
     image = podman("inspect", "--format={{.Image}}", hosts.container_of(site.lab, site.groups["app"][0])).strip()
     serve = f"echo '{json.dumps(config)}' >/config.yml && exec docker-registry serve /config.yml"
@@ -134,10 +131,8 @@ def test_an_archive_may_lack_the_variants_that_no_host_needs(registry: registrie
 
 
 def test_a_digest_of_several_variants_brings_only_one(registry: registries.Registries, vendor: Vendor) -> None:
-    archive, digest = archives.write(vendor.folder / "both.tar", "arm64", "amd64"), vendor.folder / "digest"
-    copy = ["skopeo", "--insecure-policy", "copy", "--all", "--dest-tls-verify=false", f"--digestfile={digest}"]
-    subprocess.run([*copy, f"oci-archive:{archive}", f"docker://{vendor.address}/acme/shop:both"], check=True)
-    both = f"{REPOSITORY}@{digest.read_text(encoding='ascii')}"
+    archive = archives.write(vendor.folder / "both.tar", "arm64", "amd64")
+    both = f"{REPOSITORY}@{archives.push(archive, f'{vendor.address}/acme/shop:both')}"
     found = image_names.resolve(both, "", ["x86_64"], registry.holds)
     registry.push(found.image, found.source)
     assert (registry.holds(found.image), registry.holds(both)) == (True, False)

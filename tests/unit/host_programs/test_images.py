@@ -17,7 +17,7 @@ import pytest
 
 from freehold.connect import playbooks
 from freehold.errors import NoAnswerError, UserError
-from freehold.images import image_files, image_names, image_sources
+from freehold.images import image_files, image_names
 from freehold.images.image_files import digest_of
 from freehold.running import registries
 from freehold_agent.backup import files as backup
@@ -196,19 +196,8 @@ def test_a_playbook_pushes_an_archive_unless_it_only_checks(hosts: Hosts, tmp_pa
 
 
 @pytest.mark.parametrize("machines", [[], ["aarch64"]], ids=["all variants", "one variant"])
-@pytest.mark.parametrize("program", ["skopeo", "crane"])
-def test_an_image_of_another_registry(
-    hosts: Hosts, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, program: str, machines: list[str]
-) -> None:
-    if program == "crane":
-        monkeypatch.setattr(image_sources, "_skopeo", list)
-    elif not shutil.which(program):
-        pytest.skip("needs skopeo")
+def test_an_image_of_another_registry(hosts: Hosts, tmp_path: Path, machines: list[str]) -> None:
     vendor, file = hosts["b"], archives.write(tmp_path / "both.tar", "arm64", "amd64")
-    (settings := tmp_path / "registries.conf").write_text(
-        f'[[registry]]\nlocation = "{vendor.address}"\ninsecure = true\n', "utf-8"
-    )
-    monkeypatch.setenv("CONTAINERS_REGISTRIES_CONF", str(settings))
     with opened({"b": vendor}) as source, opened({"a": hosts["a"]}) as found:
         source.push(image := image_names.resolve("shop", file, [], source.holds).image, file)
         resolved = image_names.resolve(f"{vendor.address}/{image}", "", machines, lambda _: False)
