@@ -1,7 +1,7 @@
 ---
-__haproxy_packages: [dehydrated, haproxy, socat]
+__haproxy_packages: [acme.sh, curl, haproxy, socat]
 # bind9-dnsutils has nsupdate.
-__haproxy_dns_packages: [acme.sh, bind9-dnsutils, curl]
+__haproxy_dns_packages: [bind9-dnsutils]
 __haproxy_socket: /run/haproxy/admin.sock
 __haproxy_certificate: >-
   {{ '/etc/haproxy/site.pem' if haproxy_certificate else topology_pki_dir ~ '/haproxy.pem' }}

@@ -230,6 +230,9 @@ def test_hosts_keep_the_certificates_that_they_ordered_alone(world: World, edges
     assert shared(edges[2:]) in own
     let_all_check()
     assert ([edge.presents() for edge in edges[:2]], authority.orders) == (own, 2)
+    (edges[0].folder / "renew").touch()
+    wait_until(lambda: edges[0].presents() not in own)
+    assert world.log(authority.name).count("accounts in memory") == 1, "acme.sh must use the account of dehydrated"
 
 
 def test_a_staging_certificate_that_stayed_is_replaced(world: World, edges: list[Edge]) -> None:

@@ -6,6 +6,7 @@ import json
 import os
 import runpy
 import shutil
+import signal
 import socket
 import sqlite3
 import ssl
@@ -13,7 +14,7 @@ import subprocess
 import time
 import urllib.request
 from collections.abc import Callable
-from contextlib import closing
+from contextlib import closing, suppress
 from pathlib import Path
 
 from tests import ROOT
@@ -59,6 +60,17 @@ def listens(address: str, port: int) -> bool:
         return probe.connect_ex((address, port)) == 0
 
 
+def end(process: subprocess.Popen[bytes]) -> None:
+    """Kill a process and all that it has started, as systemd does. A remaining order would reach the next authority."""
+    if process.returncode is None:
+        process.kill()
+        for pid in (int(one.name) for one in Path("/proc").glob("[0-9]*")):
+            with suppress(ProcessLookupError):
+                if os.getsid(pid) == process.pid:
+                    os.killpg(os.getpgid(pid), signal.SIGKILL)
+        process.wait()
+
+
 class World:
     """The name server, the internal CA, and all processes of one test."""
 
@@ -86,8 +98,8 @@ class World:
 
     def start(self, log: str, *command: object, **environment: str) -> subprocess.Popen[bytes]:
         with (self.folder / f"{log}.log").open("ab") as file:
-            words = list(map(str, command))
-            self.processes.append(subprocess.Popen(words, stdout=file, stderr=file, env=os.environ | environment))
+            words, env = list(map(str, command)), os.environ | environment
+            self.processes.append(subprocess.Popen(words, stdout=file, stderr=file, env=env, start_new_session=True))
         return self.processes[-1]
 
     def log(self, name: str) -> str:
@@ -95,8 +107,7 @@ class World:
 
     def close(self) -> None:
         for process in self.processes:
-            process.kill()
-            process.wait()
+            end(process)
         for file in sorted(self.folder.glob("edge?.log")):
             print(f"--- {file.name}\n{file.read_text()}")
 
@@ -197,8 +208,7 @@ class Edge:
 
     def stop_agent(self) -> None:
         if self.agent:
-            self.agent.kill()
-            self.agent.wait()
+            end(self.agent)
 
     def die(self) -> None:
         self.stop_agent()
