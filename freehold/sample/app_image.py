@@ -1,7 +1,7 @@
 """Build the order service's container image on the controller, from a base with Python, wheels and our code.
 
-`python -m freehold.app_image build` prints the image's digest. It also writes what `freehold up` reads into
-the lab's state folder: `images.json`, and `artifacts/orders.tar`, a link to the archive in the cache.
+`python -m freehold.app_image build` prints the image's digest. It also writes what `freehold up` reads into the
+lab's state folder: `images.json`, and `artifacts/orders.tar`, a link to the archive in the cache.
 
 Unchanged sources give the same digest: timestamps are fixed, names are sorted, owners are set, and Python's compiled
 files depend only on the content of their sources.

@@ -3,7 +3,7 @@
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
-from ansible_collections.freehold.platform.plugins.filter.as_written import settings_as_written
+from ansible_collections.freehold.platform.plugins.plugin_utils.as_written import settings_as_written
 
 from freehold.model import calls, order
 from freehold.model import services as model

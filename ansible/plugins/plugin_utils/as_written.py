@@ -42,11 +42,3 @@ def _events(path: str) -> dict[tuple[int, int], tuple[object, object]]:
 def settings_as_written(service: Mapping[str, Any]) -> dict[str, Any]:
     """Return a service whose settings are texts."""
     return {**service, "settings": as_written(service["settings"])}
-
-
-class FilterModule:
-    """The filters of this file."""
-
-    def filters(self) -> dict[str, Any]:
-        """Return them by name."""
-        return {"settings_as_written": settings_as_written}
