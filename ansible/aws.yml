@@ -1,7 +1,8 @@
 ---
 # Creates on AWS what an inventory with `fleet_provider: aws` describes: network, security groups, keys, roles, the
 # permanent hosts, and the Auto Scaling group of the app hosts. A second run changes nothing. Once the network exists,
-# `--check` shows what would be created. ansible/aws_destroy.yml removes everything again. See docs/how-to/aws.md.
+# `--check` shows what would be created. ansible/aws_destroy.yml removes everything again. See
+# docs/reference/other-setups.md#aws.
 - name: Create what all hosts on AWS share
   hosts: all
   strategy: freehold.platform.freehold

@@ -1,6 +1,6 @@
 ---
 # For the playbooks that change hosts: waits until no other controller does, and takes over what that one left.
-# `new_authority=true` continues although the hosts' certificate authority is lost (docs/how-to/second-operator.md).
+# `new_authority=true` continues although the hosts' certificate authority is lost (docs/operate/people.md).
 # With `__turn_applies`, an inventory that is behind the hosts is refused, unless `apply_outdated=true`.
 - name: Wait for other operators
   hosts: all

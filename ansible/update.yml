@@ -1,7 +1,7 @@
 ---
 # Installs pending packages one host at a time, and restarts or reboots each host that needs it. Other hosts take over
 # its work first, and it must be back in all clusters before the next one starts. The run stops at the first failure.
-# Run it again to continue. With --check, it only shows what it would do. Options (docs/how-to/updates.md):
+# Run it again to continue. With --check, it only shows what it would do. Options (docs/operate/hosts.md):
 # - `security=true`: only security updates
 # - `request=restart` or `request=reboot`: do that on every host, even if no update needs it
 # - `install=false`: no packages, only restarts

@@ -2,7 +2,7 @@
 # Converts the databases to the major version in `topology_postgres_version`, a newer or an older one. PostgreSQL is
 # stopped meanwhile. After an interruption, run it again. `trial=true` only installs the packages and converts the
 # schemas as a trial. `abandon=ENVIRONMENT` converts nothing, and returns to the data from before the last conversion.
-# See docs/how-to/postgresql-version.md.
+# See docs/operate/hosts.md#change-the-major-version-of-postgresql.
 - name: Wait for other operators
   import_playbook: turn.yml
 

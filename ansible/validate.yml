@@ -52,7 +52,7 @@
               Memory can run out on {{ inventory_hostname }}: its parts may need
               {{ __validate_budget.values() | sum }} MB, but memory_mb is {{ memory_mb }}
               ({{ __validate_budget | dictsort(by='value', reverse=true) | map('join', ' ') | join(', ') }}).
-              Lower a service's `memory_mb`, `replicas` or `scaling.max`, or add memory (docs/reference/memory.md).
+              Lower a service's `memory_mb`, `replicas` or `scaling.max`, or add memory (docs/reference/inventory.md).
         variables:
           ansible_facts:
             distribution: Debian

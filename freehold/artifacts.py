@@ -9,9 +9,9 @@ its name, version, file, sha256 and sources. The first source that has the right
 4. a package registry, through its own client
 5. a build of the published Go module
 
-docs/decisions/0018-sums-of-artifacts.md explains how each one is verified. `python -m freehold.artifacts FOLDER` puts a
-link to each artifact into a folder, from which roles copy it. If no source has an optional artifact, `skipped.json` in
-that folder gives the reason.
+docs/decisions/0037-package-and-collection.md explains how each one is verified. `python -m freehold.artifacts FOLDER`
+puts a link to each artifact into a folder, from which roles copy it. If no source has an optional artifact,
+`skipped.json` in that folder gives the reason.
 """
 
 import hashlib
@@ -389,7 +389,7 @@ def link(folder: Path, machines: Sequence[str] = ("x86_64",)) -> list[str]:
             skipped[name] = (
                 f"{variant.file} {why}: set FREEHOLD_ARTIFACTS to a folder that has "
                 f"{'it' if variant.sha256 else _archive_name(variant)}, "
-                "see docs/how-to/logs-and-traces.md#install-victorialogs-jaeger-and-grafana"
+                "see docs/operate/status-and-logs.md#if-a-program-is-skipped"
             )
             continue
         for file, kept in found.items():

@@ -1,4 +1,4 @@
-"""Freehold's tests. docs/contributing/tests.md describes the folders."""
+"""Freehold's tests. docs/contributing.md#tests describes the folders."""
 
 from pathlib import Path
 

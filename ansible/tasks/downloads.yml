@@ -49,7 +49,7 @@
             msg: >-
               The hosts run {{ __downloads_needed | map(attribute='name') | join(', ') }}, which this controller has not
               downloaded into {{ __downloads_folder }}. Run `freehold prepare`. If it cannot download a program, set
-              FREEHOLD_ARTIFACTS to a folder that has it (docs/how-to/logs-and-traces.md). To run without them, leave
+              FREEHOLD_ARTIFACTS to a folder that has it (docs/operate/status-and-logs.md). To run without them, leave
               these groups of the inventory empty:
               {{ __downloads_needed | map(attribute='group') | unique | join(', ') }}.
       vars:

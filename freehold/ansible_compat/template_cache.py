@@ -2,7 +2,7 @@
 
 Ansible forks a process for each task and host, and what that process prepares ends with it. Here, each reports its work
 to the main process, from which later ones inherit it. Values are never shared: every task renders its own templates.
-docs/decisions/0053-shared-work.md has measurements.
+docs/decisions/0024-mitogen.md has measurements.
 """
 
 import fcntl

@@ -1,1 +1,1 @@
-"""Turn a Compose file into a plan: the entries of its services (docs/how-to/compose.md)."""
+"""Turn a Compose file into a plan: the entries of its services (docs/deploy/compose.md)."""

@@ -31,7 +31,7 @@ MARK = "freehold-turn"
 OUTDATED = (
     "The hosts have another backup_passphrase than your vault. If somebody has replaced the secrets, get the new "
     "vault: yours would bring the old ones back. If you changed it, add the old value to backup_passphrases_previous "
-    "(docs/how-to/certificates-and-secrets.md)."
+    "(docs/operate/keys-and-certificates.md)."
 )
 ON_HOST = rf"""
 umask 077
@@ -187,7 +187,7 @@ class ClusterLock:
             f"The certificate authority of {', '.join(trusting)} is not in {self._state.folder}/pki, and the hosts "
             "have no copy that backup_passphrase opens. A new authority would interrupt all services. Check that the "
             "inventory names the right hosts, and copy the folder from the controller that installed them "
-            "(docs/how-to/second-operator.md)."
+            "(docs/operate/people.md#operate-with-a-second-person)."
         )
 
     async def _keep(self, lock: Lock) -> None:

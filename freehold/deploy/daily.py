@@ -66,7 +66,7 @@ def scale(inventory: str, service: str, replicas: int) -> None:
     if not resolved.service(inventory, service).is_scaled:
         raise UserError(
             f"{service} has a fixed number of replicas. Change `replicas` in its entry or its Compose file, or give it "
-            "a policy (docs/how-to/scale.md)."
+            "a policy (docs/deploy/scaling.md)."
         )
     playbooks.play(inventory, "scale", variables={"service": service, "replicas": replicas})
 

@@ -101,7 +101,7 @@ def _show(inventory: str, plan: Plan, *, is_validated: bool) -> None:
             plan.problems += validation.problems(inventory, plan)
     print(report.wrapped(plan), end="\n\n", flush=True)
     if not plan.is_possible:
-        raise UserError("Nothing is changed. Fix the lines marked STOP (docs/how-to/compose.md).")
+        raise UserError("Nothing is changed. Fix the lines marked STOP (docs/deploy/compose.md).")
 
 
 def _ask(questions: Sequence[str]) -> None:
@@ -109,7 +109,7 @@ def _ask(questions: Sequence[str]) -> None:
         if not sys.stdin.isatty():
             raise click.UsageError(f"{question} To agree, give --yes.")
         if not click.confirm(question, err=True):
-            raise UserError("Nothing is changed. See docs/how-to/compose.md for your choices.")
+            raise UserError("Nothing is changed. See docs/deploy/compose.md for your choices.")
 
 
 def _publish_images(inventory: str, plan: Plan, state: Path) -> tuple[dict[str, images.Image], list[str]]:

@@ -143,7 +143,7 @@ def add(inventory: str, given: str, name: str) -> None:
     if not has_networks:
         notes.print(
             f"The firewall admits only topology_controller_networks. For other runners, set {NETWORKS} "
-            "(docs/how-to/deploy-from-ci.md)."
+            "(docs/deploy/releases.md#release-from-ci)."
         )
 
 

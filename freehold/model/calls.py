@@ -1,4 +1,4 @@
-"""The key `calls` of a service: the other services that its containers reach by name (docs/how-to/calls.md)."""
+"""The key `calls` of a service: the other services that its containers reach by name (docs/deploy/compose.md)."""
 
 from collections.abc import Mapping
 

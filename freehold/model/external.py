@@ -1,4 +1,4 @@
-"""Servers outside the platform, which the variable `external` describes (docs/reference/external.md)."""
+"""Servers outside the platform, which the variable `external` describes (docs/reference/services.md)."""
 
 import ipaddress
 from collections.abc import Mapping

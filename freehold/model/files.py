@@ -53,7 +53,7 @@ class File(Section, frozen=True):
     base64: Annotated[str, Form(_base64, "in base64", is_shown=False)] | None = None
     """Instead of `content`, its bytes in base64."""
     secret: Annotated[str, forms.text(r"\w[\w.-]*", "the name of a secret")] | None = None
-    """Instead of `content`, the name of a [secret of the service](../how-to/service-secrets.md)."""
+    """Instead of `content`, the name of a [secret of the service](../deploy/secrets.md)."""
     mode: Annotated[str, Form(_mode, 'octal digits in quotes, such as "0644"')] = "0644"
     """Its permissions, in quotes. It belongs to the user who starts the container's command."""
     folder: Annotated[str, Form(_path, _RIGHT_PATH).or_empty()] = ""

@@ -1,4 +1,4 @@
-"""The key `limits` of a service: how much one client or token may request (docs/how-to/limits.md)."""
+"""The key `limits` of a service: how much one client or token may request (docs/deploy/protection.md#limits)."""
 
 import re
 from collections.abc import Iterator

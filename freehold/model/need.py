@@ -1,4 +1,4 @@
-"""What each kind of need states in its file in needs/ (docs/contributing/add-a-need.md)."""
+"""What each kind of need states in its file in needs/ (docs/contributing.md#add-a-kind-of-need)."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Annotated, Any, ClassVar, Self

@@ -1,4 +1,7 @@
-"""The key `publish` of a service, and an entry of `topology_published`: a TCP port at the edge (docs/how-to/tcp.md)."""
+"""The key `publish` of a service, and an entry of `topology_published`: a TCP port at the edge.
+
+See docs/deploy/domains.md#tcp-ports.
+"""
 
 import ipaddress
 from collections.abc import Iterable, Mapping

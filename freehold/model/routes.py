@@ -56,8 +56,8 @@ class Route(Section, frozen=True):
     retry_posts: bool = False
     """Whether HAProxy may retry a POST that has an `Idempotency-Key`."""
     cache: Annotated[object, forms.ANYTHING.but(schema={"enum": [*CACHES, False]})] = "off"
-    """Whether the edge [caches public responses](../how-to/cache.md): `anonymous` for requests without cookies and
-    tokens, or `everybody` for all."""
+    """Whether the edge [caches public responses](../deploy/protection.md#cache): `anonymous` for requests without
+    cookies and tokens, or `everybody` for all."""
 
     @property
     def cached_for(self) -> str:

@@ -1,4 +1,4 @@
-"""The key `scaling` of a service: how the number of its replicas follows the load (docs/how-to/scale.md)."""
+"""The key `scaling` of a service: how the number of its replicas follows the load (docs/deploy/scaling.md)."""
 
 from collections.abc import Mapping, Sequence
 from typing import Annotated, Any

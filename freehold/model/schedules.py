@@ -1,4 +1,4 @@
-"""The key `schedules` of a service: commands that run at certain times (docs/how-to/commands-and-schedules.md)."""
+"""The key `schedules` of a service: commands that run at certain times (docs/deploy/jobs.md)."""
 
 import zoneinfo
 from collections.abc import Iterator, Mapping

@@ -80,14 +80,15 @@ class Service(Container, frozen=True):
     """Whether `freehold converge` deploys `image` after you change it. Otherwise it is only the first image. For a
     digest without a tag, the default is `false`."""
     kind: Kind = "worker"
-    """`web` answers requests, `worker` does not, `task` [runs a new container for each event](../how-to/tasks.md),
-    `tcp` [takes connections](../how-to/tcp.md), `job` [runs once for each deploy](#jobs-and-the-order-of-starts). With
-    `routes`, the default is `web`."""
+    """`web` answers requests, `worker` does not, `task` [runs a new container for each
+    event](../deploy/jobs.md#run-a-task-for-each-event), `tcp` [takes connections](../deploy/domains.md#tcp-ports),
+    `job` [runs once for each deploy](#jobs-and-the-order-of-starts). With `routes`, the default is `web`."""
     number: int | None = None
     """1 to 200, by default an unused one from 101 upwards. It gives the service its network and its user IDs.
-    `service-numbers.json` in the state folder records it, also for [other operators](../how-to/second-operator.md).
-    If you choose it yourself, take none that another service has had. Changing it interrupts the service on all hosts.
-    So does removing it before `freehold converge` has recorded it."""
+    `service-numbers.json` in the state folder records it, also for [other
+    operators](../operate/people.md#operate-with-a-second-person). If you choose it yourself, take none that another
+    service has had. Changing it interrupts the service on all hosts. So does removing it before `freehold converge` has
+    recorded it."""
 
     # What runs
     command: Command = ()
@@ -96,11 +97,11 @@ class Service(Container, frozen=True):
     """The entry point, as a list, instead of that of the image. The image's command is then not used either."""
     pre_deploy: Command = ()
     """A command that runs once before each deploy, for example a migration. The previous image still serves meanwhile.
-    `freehold converge` [can run it too](needs.md#postgres)."""
+    `freehold converge` [can run it too](../reference/services.md#needs)."""
     schedules: tuple[Schedule, ...] = ()
-    """[Commands that run at certain times](../how-to/commands-and-schedules.md#run-a-command-on-a-schedule)."""
+    """[Commands that run at certain times](../deploy/jobs.md#run-a-command-on-a-schedule)."""
     task: Task | None = None
-    """For `kind: task`, [what starts it, and its limits](../how-to/tasks.md#add-the-entry)."""
+    """For `kind: task`, [what starts it, and its limits](../deploy/jobs.md#run-a-task-for-each-event)."""
 
     # Where, and how often
     hosts: Group = "app"
@@ -114,8 +115,9 @@ class Service(Container, frozen=True):
     scaling: Scaling | None = None
     """Lets the number of replicas [follow the load](#scaling)."""
     memory_mb: Annotated[int, forms.WHOLE.at_least_zero()] = 256
-    """Memory limit of a replica in MiB. All replicas on a host must fit into [the memory of the host](memory.md). With
-    0, it [shares what is left](memory.md#services-without-a-limit)."""
+    """Memory limit of a replica in MiB. All replicas on a host must fit into [the memory of the
+    host](../reference/inventory.md#memory). With 0, it [shares what is
+    left](../reference/inventory.md#services-without-a-limit)."""
     cpus: Annotated[float, forms.DECIMAL.at_least_zero()] = 1.0
     """CPU limit of a replica, in cores, or 0 for none."""
 
@@ -126,11 +128,11 @@ class Service(Container, frozen=True):
     routes: tuple[Route, ...] = ()
     """[The requests that the edge sends to the service](edge.md#routes)."""
     publish: Annotated[Publish, _PUBLISH] | None = None
-    """For `kind: tcp`, [its port at the edge](../how-to/tcp.md#publish-a-service)."""
+    """For `kind: tcp`, [its port at the edge](../deploy/domains.md#tcp-ports)."""
     waf: Annotated[Waf, _WAF] | None = None
-    """[A web application firewall](../how-to/waf.md) for its routes."""
+    """[A web application firewall](../deploy/protection.md#waf) for its routes."""
     limits: Annotated[Sequence[Limit], _LIMITS] = ()
-    """[Limits for each client or token](../how-to/limits.md)."""
+    """[Limits for each client or token](../deploy/protection.md#limits)."""
 
     # How it is watched and stopped
     health: HealthPath = ""
@@ -158,16 +160,17 @@ class Service(Container, frozen=True):
     """Environment variables, one line each. A value arrives as you write it, also `true` or `0644`; in an encrypted
     file, put it in quotes. `{gateway}` becomes the address of the host proxy. Not for secrets."""
     secrets: Variables = ()
-    """Names of variables. Each becomes the file `/run/secrets/NAME`. [`freehold secrets`](../how-to/service-secrets.md)
+    """Names of variables. Each becomes the file `/run/secrets/NAME`. [`freehold secrets`](../deploy/secrets.md)
     needs no such key."""
     pre_deploy_secrets: Variables = ()
     """Secrets that only `pre_deploy` and `freehold run` get."""
     needs: Annotated[Mapping[str, Need], Reader(read_needs, needs_schema)] = {}
-    """[A database, a Valkey, queues, a bucket, a login, a key or mail](needs.md)."""
+    """[A database, a Valkey, queues, a bucket, a login, a key or mail](../reference/services.md#needs)."""
     aliases: Aliases = {}
-    """[Other host names](needs.md#other-names) for its database and its Valkey."""
+    """[Other host names](../reference/services.md#other-names) for its database and its Valkey."""
     calls: Annotated[Mapping[str, str], CALLS] = {}
-    """[Services that its containers reach by name](../how-to/calls.md), such as `[api]` or `{db: shop-mariadb}`."""
+    """[Services that its containers reach by name](../deploy/compose.md#calls-between-services), such as `[api]` or
+    `{db: shop-mariadb}`."""
     egress: Targets = ()
     """[What the containers may connect to](#egress), next to their `needs`."""
     writable: Annotated[tuple[str, ...], WRITABLE] = ()
@@ -175,7 +178,7 @@ class Service(Container, frozen=True):
     counts towards `memory_mb`, and **is lost when the container stops**. `"/scratch:512"` holds 512 MiB. Without a
     size, a folder holds 64 MiB, or half of the host's memory with `confinement: standard`."""
     volumes: Annotated[tuple[str, ...], VOLUMES] = ()
-    """[Folders whose files stay](../how-to/volumes.md), such as `["uploads:/srv/uploads"]`. The service then runs on
+    """[Folders whose files stay](../deploy/files.md), such as `["uploads:/srv/uploads"]`. The service then runs on
     one host, **without failover**."""
     take_back: bool = False
     """Whether a failed deploy starts the previous image although the service can write to `volumes`. Leave it off if a

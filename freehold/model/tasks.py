@@ -1,4 +1,4 @@
-"""The key `task` of a service with `kind: task`, which runs a new container for each event (docs/how-to/tasks.md)."""
+"""The key `task` of a service with `kind: task`, which runs a new container for each event (docs/deploy/jobs.md)."""
 
 import re
 from collections.abc import Iterator
@@ -28,9 +28,9 @@ class Task(Section, frozen=True):
     example = "{queue: uploads}"
 
     queue: _Stripped = ""
-    """Run for each message of this queue. It is created as a [need](../reference/needs.md#rabbitmq)."""
+    """Run for each message of this queue. It is created as a [need](../reference/services.md#needs)."""
     cron: _Stripped = ""
-    """Run at these times, as a [schedule](commands-and-schedules.md#run-a-command-on-a-schedule) with the name
+    """Run at these times, as a [schedule](../deploy/jobs.md#run-a-command-on-a-schedule) with the name
     `cron`."""
     timezone: _Stripped = DEFAULT_ZONE
     """Time zone of `cron`."""

@@ -1,4 +1,4 @@
-"""The keys `volumes` and `writable` of a service: folders in which its containers write (docs/how-to/volumes.md)."""
+"""The keys `volumes` and `writable` of a service: folders in which its containers write (docs/deploy/files.md)."""
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence

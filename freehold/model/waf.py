@@ -1,4 +1,4 @@
-"""The key `waf` of a service: its web application firewall (docs/how-to/waf.md)."""
+"""The key `waf` of a service: its web application firewall (docs/deploy/protection.md#waf)."""
 
 import re
 from collections.abc import Iterator, Mapping

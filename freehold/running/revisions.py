@@ -1,4 +1,4 @@
-"""Refuse an inventory that lacks what another controller has applied (docs/how-to/second-operator.md).
+"""Refuse an inventory that lacks what another controller has applied (docs/operate/people.md).
 
 The hosts of etcd keep a checksum of each file that was last applied, and a controller keeps the last ones that it knew.
 """

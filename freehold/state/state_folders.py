@@ -66,7 +66,7 @@ def warning(inventory: Path) -> str:
         f"The inventories {', '.join([inventory.name, *others])} share the state folder "
         f"{state_folder(inventory.resolve())}, and therefore the CA, so a host of one can "
         "impersonate a host of another. "
-        "docs/how-to/aws.md#one-state-folder-for-each-environment shows how to separate them."
+        "docs/reference/inventory.md#the-state-folder shows how to separate them."
     )
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -I
-"""Run the command of an operator who has no shell (docs/how-to/access.md).
+"""Run the command of an operator who has no shell (docs/operate/people.md).
 
 The arguments are the role, which sudo has checked, and what the person typed.
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Run single commands of services, for people and for timers (docs/how-to/commands-and-schedules.md).
+"""Run single commands of services, for people and for timers (docs/deploy/jobs.md).
 
 jobs.py run SERVICE COMMAND...    run a command as the owner
 jobs.py due SERVICE SCHEDULE      run a schedule, unless another host does

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -I
-"""Keep one database from filling the disk (docs/how-to/quotas.md). It runs as postgres.
+"""Keep one database from filling the disk (docs/deploy/stores.md#quotas). It runs as postgres.
 
 database-quota watch        check all the time, and write metrics
 database-quota psql NAME    open a stopped database with the rights of its owner

@@ -1,6 +1,6 @@
 """Let the edge hosts send one host growing shares of the requests, and compare that host with the others.
 
-edge.py is the other side. docs/decisions/0022-canary-at-the-edge.md has the reasons for the limits.
+edge.py is the other side. docs/decisions/0070-releases.md has the reasons for the limits.
 """
 
 from __future__ import annotations

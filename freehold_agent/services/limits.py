@@ -1,4 +1,4 @@
-"""The limits of a container's unit, for replicas and single runs alike (docs/reference/memory.md)."""
+"""The limits of a container's unit, for replicas and single runs alike (docs/reference/inventory.md#memory)."""
 
 from __future__ import annotations
 

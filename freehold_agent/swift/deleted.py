@@ -1,4 +1,4 @@
-"""Keep deleted objects for some days, and bring them back (docs/how-to/buckets.md).
+"""Keep deleted objects for some days, and bring them back (docs/deploy/files.md#buckets).
 
 Before an object server deletes an object, its file gets a second name in deleted/HOUR/ACCOUNT. That copies nothing, and
 counts towards no quota. Swift's own versions would do both, so that a full bucket could not be emptied.

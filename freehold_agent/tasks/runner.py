@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Start a container of a task for each request and each message (docs/how-to/tasks.md).
+"""Start a container of a task for each request and each message (docs/deploy/jobs.md#run-a-task-for-each-event).
 
 The arguments are the name of the service, and the address of the registry.
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Create, back up, move and restore the volumes of services on this host (docs/how-to/volumes.md).
+"""Create, back up, move and restore the volumes of services on this host (docs/deploy/files.md).
 
 volumes.py open NAME [force]    make the folder current: from the last backup if another host has had the volume
 volumes.py close NAME [moves]   stop its containers; with `moves`, back it up for its next host

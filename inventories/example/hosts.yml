@@ -1,5 +1,5 @@
 ---
-# Three existing servers: copy this folder and enter yours. docs/how-to/existing-servers.md lists what they need, and
+# Three existing servers: copy this folder and enter yours. docs/start/servers.md lists what they need, and
 # how to use more. Servers reach each other by `address`. If you reach one by another address, set `ansible_host` too.
 all:
   children:

@@ -8,7 +8,7 @@ import time
 import uuid
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from functools import cache
 from pathlib import Path
 
@@ -81,6 +81,25 @@ def logging_in(
         repeating.result()
 
 
+@contextmanager
+def keeping_alive(client: httpx.Client) -> Iterator[list[str]]:
+    """Keep a browser's session from ending idle, also while requests fail. Nobody logs in, so the list is empty."""
+    ended = threading.Event()
+
+    def repeat() -> None:
+        while not ended.wait(LOG_IN_SECONDS):
+            with suppress(httpx.TransportError):
+                _print_error(client.get("/v1/me"))
+
+    with ThreadPoolExecutor(1) as pool:
+        repeating = pool.submit(repeat)
+        try:
+            yield []
+        finally:
+            ended.set()
+        repeating.result()
+
+
 def _print_error(answer: httpx.Response) -> None:
     """Print when which step failed. pytest shows it, and the lab with its logs may be gone by then."""
     if answer.is_error:
@@ -88,7 +107,7 @@ def _print_error(answer: httpx.Response) -> None:
 
 
 def give_role(site: Site, user: str, role: str) -> None:
-    """Give a user a role of the realm, as docs/how-to/users-and-login.md describes it."""
+    """Give a user a role of the realm, as docs/operate/people.md#users-of-your-services describes it."""
     administer(site, f"$kcadm add-roles -r freehold --uusername {user} --rolename {role}")
 
 

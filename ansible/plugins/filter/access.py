@@ -1,4 +1,4 @@
-"""The access matrix: which service and which person may use what (docs/how-to/access.md)."""
+"""The access matrix: which service and which person may use what (docs/operate/people.md)."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any

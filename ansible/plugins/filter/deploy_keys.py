@@ -1,4 +1,4 @@
-"""Turn `topology_deploy_keys` into the files of the hosts (docs/how-to/deploy-from-ci.md)."""
+"""Turn `topology_deploy_keys` into the files of the hosts (docs/deploy/releases.md#release-from-ci)."""
 
 from collections.abc import Mapping, Sequence
 from typing import Any

@@ -1,4 +1,4 @@
-"""The filters for `needs` of services. freehold/model has their logic (docs/contributing/add-a-need.md)."""
+"""The filters for `needs` of services. freehold/model has their logic (docs/contributing.md#add-a-kind-of-need)."""
 
 from collections.abc import Iterable, Mapping
 from typing import Any

@@ -1,4 +1,7 @@
-"""The configuration from which OpenBao creates keys and tokens at each start (docs/decisions/0048-encryption.md)."""
+"""The configuration from which OpenBao creates keys and tokens at each start.
+
+See docs/decisions/0041-rotation-in-three-steps.md.
+"""
 
 import base64
 import hashlib

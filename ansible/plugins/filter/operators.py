@@ -1,4 +1,4 @@
-"""Read `topology_operators` (docs/how-to/access.md)."""
+"""Read `topology_operators` (docs/operate/people.md)."""
 
 import re
 from collections import Counter

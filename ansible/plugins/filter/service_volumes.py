@@ -1,4 +1,4 @@
-"""What a host needs to mount the volumes of its services and to back them up (docs/how-to/volumes.md)."""
+"""What a host needs to mount the volumes of its services and to back them up (docs/deploy/files.md)."""
 
 import hmac
 import json

@@ -1,4 +1,4 @@
-"""The memory that the platform's own components may need on a host (docs/reference/memory.md)."""
+"""The memory that the platform's own components may need on a host (docs/reference/inventory.md#memory)."""
 
 from collections import ChainMap
 from typing import Any

@@ -41,7 +41,7 @@ class Operators:
         if taken:
             raise ValueError(
                 f"topology_operators: somebody has signed up as {', '.join(taken)}, and nothing proves who. Choose "
-                "another `email`, or adopt that account (docs/how-to/access.md)."
+                "another `email`, or adopt that account (docs/operate/people.md)."
             )
 
     def _set(self, user: Mapping[str, Any], role: str) -> None:

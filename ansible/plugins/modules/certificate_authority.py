@@ -135,7 +135,7 @@ def main() -> None:
         missing = paths[present.index(False)]
         module.fail_json(
             msg=f"{missing} is missing, but {paths[present.index(True)]} exists. Restore the missing file from a "
-            "backup (docs/how-to/certificates-and-secrets.md#back-up-the-certificate-authority). To create a new "
+            "backup (docs/operate/keys-and-certificates.md#if-the-certificate-authority-is-missing). To create a new "
             f"authority and replace every certificate, move {directory} away and add -e new_authority=true."
         )
     if not module.check_mode:

@@ -616,7 +616,7 @@ class Databases:
             if database["keep_owner"] and owners.get(name, owner) != owner:
                 raise ApiError(
                     f"the database {name} exists, and its owner is {owners[name]} instead of {owner}. Set another "
-                    "`needs.postgres.database`, or `x-freehold.database` of the store (docs/reference/needs.md)"
+                    "`needs.postgres.database`, or `x-freehold.database` of the store (docs/reference/services.md)"
                 )
             others = [one for one in owners if owners[one] == owner and not one.endswith((UNFINISHED, "_restoring"))]
             if database["keep_owner"] and name not in owners and others:

@@ -70,7 +70,7 @@ SANDBOX = (
     *("ProtectSystem=strict", "ProtectHome=yes", "ProtectProc=invisible", "TemporaryFileSystem=/run:ro /var:ro"),
 )
 SPARE_BYTES = 1 << 30
-HOW_TO = "docs/how-to/postgresql-version.md"
+HOW_TO = "docs/operate/hosts.md#change-the-major-version-of-postgresql"
 OUTDATED_EXTENSIONS = r"""
   SELECT format('ALTER EXTENSION %I UPDATE', name) FROM pg_available_extensions
   WHERE installed_version <> default_version \gexec

@@ -108,7 +108,7 @@ actions:
 
 UNIT = "rabbitmq-server"
 SPREAD = "freehold-rabbitmq-spread"
-MANUAL = "docs/reference/rabbitmq.md"
+MANUAL = "docs/reference/stores.md"
 COOKIE = f"{HOME}/.erlang.cookie"
 CONTROL = "/usr/sbin/rabbitmqctl"
 QUEUES = "/usr/lib/rabbitmq/bin/rabbitmq-queues"

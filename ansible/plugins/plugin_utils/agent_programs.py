@@ -1,4 +1,4 @@
-"""Turn a module of the agent into one file that runs on a host (docs/decisions/0060-one-file-for-each-program.md)."""
+"""Turn a module of the agent into one file that runs on a host (docs/decisions/0037-package-and-collection.md)."""
 
 import re
 from importlib.util import resolve_name

@@ -18,7 +18,7 @@ from freehold.model.container import DISK_MB
 from freehold.model.needs import OWN_KINDS
 from freehold.model.needs.bucket import VOLUME_PREFIX
 
-SAMPLE_SHOP = "if that is the sample shop, turn it off: docs/reference/services.md#without-the-sample-shop"
+SAMPLE_SHOP = "if that is the sample shop, turn it off: app/docs/platform.md#turn-it-off"
 # What a project can own, by the key of a grant.
 OWNED = {"service": "name", **{name: kind.noun for name, kind in OWN_KINDS.items()}, "volume": "volume"}
 # What only the inventory can give.

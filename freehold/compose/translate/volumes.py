@@ -111,7 +111,7 @@ def _of_volume(service: Service, mount: Mount, project: Project, code: Sequence[
     if mount.is_part or not is_folder or declared.text("driver") not in ("", "local"):
         service.problems.append(
             f"volumes: the platform creates {mount.source} as a folder of its own. Remove `driver`, `driver_opts` and "
-            "`subpath`, and copy the files in after the deploy (docs/how-to/volumes.md)."
+            "`subpath`, and copy the files in after the deploy (docs/deploy/files.md)."
         )
     return [mount]
 
@@ -148,7 +148,7 @@ def _report_temporary(service: Service, found: Sequence[Mount]) -> None:
 
 def _report_new(service: Service, mount: Mount) -> None:
     """Ask about a new volume that has files under Compose."""
-    copy_in = "copy them in after the deploy (docs/how-to/volumes.md)"
+    copy_in = "copy them in after the deploy (docs/deploy/files.md)"
     if mount.kind == "volume":
         declared = mounts.declaration(service, mount)
         if declared.flag("external") or declared.below("driver_opts").text("device"):

@@ -1,4 +1,4 @@
-"""The key `needs` of a service (docs/reference/needs.md). Each file in this folder is one kind, with its name."""
+"""The key `needs` of a service (docs/reference/services.md). Each file in this folder is one kind, with its name."""
 
 import importlib
 import pkgutil

@@ -87,7 +87,7 @@ class Bucket(OwnNeed, frozen=True):
             yield (
                 f"`needs.bucket` of {', '.join(shared.needs)} uses the name {shared.name}, but names that start with "
                 f"{VOLUME_PREFIX} are for the backups of volumes: set another `needs.bucket.name`, or keep its objects "
-                "by moving it to topology_buckets (docs/how-to/buckets.md)"
+                "by moving it to topology_buckets (docs/deploy/files.md#buckets)"
             )
         yield from super().problems(shared)
 

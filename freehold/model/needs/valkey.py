@@ -27,7 +27,7 @@ class Valkey(OwnNeed, frozen=True):
 
     memory_mb: Annotated[int, forms.number(16, 9_999_999, "a number, 16 or more")] = MEMORY_MB
     """Memory in MiB for the data, on each data host. The alert `ValkeyMemoryFull` fires at 80 %. With `trusted`, the
-    default is [what the hosts can spare](memory.md#services-without-a-limit)."""
+    default is [what the hosts can spare](../reference/inventory.md#services-without-a-limit)."""
     evict: bool = False
     """When it is full, delete the least used keys instead of refusing writes. Use it for a cache, never for jobs."""
     trusted: bool = False

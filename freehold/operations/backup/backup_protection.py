@@ -28,5 +28,5 @@ class Protection:
 
     def __str__(self) -> str:
         """Return a line for the user."""
-        advice = "" if self.state is State.PROTECTED else " See docs/how-to/backups.md#protect-the-off-site-storage."
+        advice = "" if self.state is State.PROTECTED else " See docs/operate/backups.md#protect-the-off-site-storage."
         return f"{_SENTENCES[self.state]}: {self.reason.rstrip('.')}.{advice}"

@@ -136,7 +136,7 @@ def _test(backups: Backups) -> list[str]:
 def write_sheet(backups: Backups) -> None:
     """Write the recovery sheet, and explain how to confirm it."""
     if not backups.has_offsite:
-        raise UserError("There is no recovery sheet without off-site storage. See docs/how-to/backups.md.")
+        raise UserError("There is no recovery sheet without off-site storage. See docs/operate/backups.md.")
     backups.sheet().hand_over(backups.state)
 
 

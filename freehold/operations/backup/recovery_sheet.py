@@ -21,9 +21,9 @@ HEAD = """\
 # Anybody who has it can read all data and secrets. To rebuild the platform on empty servers, run:
 #   freehold recover THIS_FILE --hosts ADDRESS,ADDRESS,ADDRESS
 """
-OFF = "none: backup_passphrase or swift_secret is not set, see docs/how-to/backups.md"
-NO_OFFSITE = "not complete: they have no off-site storage, see docs/how-to/backups.md"
-UNCONFIRMED = "not complete: the recovery sheet is not confirmed, see docs/how-to/backups.md"
+OFF = "none: backup_passphrase or swift_secret is not set, see docs/operate/backups.md"
+NO_OFFSITE = "not complete: they have no off-site storage, see docs/operate/backups.md"
+UNCONFIRMED = "not complete: the recovery sheet is not confirmed, see docs/operate/backups.md"
 
 
 @dataclass(frozen=True)

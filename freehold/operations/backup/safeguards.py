@@ -13,8 +13,8 @@ from freehold.state import secrets
 WITHOUT = "topology_runs_without"
 # By its word in WITHOUT: the group that uses it, its variable, and what its lack means.
 SAFEGUARDS = {
-    "offsite": ("postgres", "backup_offsite", "All data would be lost with the servers", "docs/how-to/backups.md"),
-    "alerts": ("alertmanager", "alertmanager_receivers", "Nobody would get alerts", "docs/how-to/alerts.md"),
+    "offsite": ("postgres", "backup_offsite", "All data would be lost with the servers", "docs/operate/backups.md"),
+    "alerts": ("alertmanager", "alertmanager_receivers", "Nobody would get alerts", "docs/operate/alerts.md"),
 }
 
 

@@ -47,7 +47,7 @@ def read(printed: str) -> list[Ban]:
 def _bans(inventory: str) -> list[Ban]:
     answers = edge_hosts.run(inventory, "date +%s; " + _tell("show table edge/bans", "show table edge/earlier"))
     if not any("# table: edge/bans" in printed for printed in answers.values()):
-        raise UserError("The edge bans nobody. Set haproxy_ban_after (docs/how-to/limits.md).")
+        raise UserError("The edge bans nobody. Set haproxy_ban_after (docs/deploy/protection.md#limits).")
     everywhere = sorted(
         (ban for printed in answers.values() for ban in read(printed)), key=lambda ban: ban.seconds_left
     )

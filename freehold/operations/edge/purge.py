@@ -8,7 +8,7 @@ from freehold.terminal.progress import console
 WORK = "/var/cache/edge-cache/work"
 # HAProxy's own cache keeps a response for up to this long, by a clock of whole seconds.
 SHORT_SECONDS = 2
-NO_CACHE = "No cache runs here. It needs a route with `cache` (docs/how-to/cache.md)."
+NO_CACHE = "No cache runs here. It needs a route with `cache` (docs/deploy/protection.md#cache)."
 
 
 def _expression(text: str) -> str:

@@ -36,7 +36,7 @@ OPS = "ops: {hosts: {node1: {}, node2: {}}}"
 STORES = re.compile(r"(?m)^( +)(valkey: .*\n) +(rabbitmq: .*\n)")
 WITHOUT_STORES = r"\1# These two do not run. When a service needs one, remove the `#` in its line.\n\1# \2\1# \3"
 HOSTS_HEAD = """\
-# The servers, with what the platform may use of each. docs/how-to/existing-servers.md explains how to add more. Servers
+# The servers, with what the platform may use of each. docs/start/servers.md explains how to add more. Servers
 # that can fail together must be in the same zone.
 """
 COMMON = "# Folder with the key of the certificate authority"

@@ -112,7 +112,9 @@ def _offsite(given: Mapping[str, str | None]) -> dict[str, str]:
         found = found.get("backup_offsite") if isinstance(found, dict) else None
         if isinstance(found, dict) and "url" in found:
             return found
-    wanted = "must be https://HOST/BUCKET/FOLDER, a YAML file with backup_offsite as in docs/how-to/backups.md, or none"
+    wanted = (
+        "must be https://HOST/BUCKET/FOLDER, a YAML file with backup_offsite as in docs/operate/backups.md, or none"
+    )
     raise WrongValueError("offsite", f"{wanted} (it is {re.sub('//.*@', '//...@', place)})")
 
 

@@ -1,4 +1,4 @@
-"""`status --go-live`: the checks of docs/how-to/go-live.md that a program can do."""
+"""`status --go-live`: the checks of docs/start/go-live.md that a program can do."""
 
 import http.client
 import json
@@ -20,7 +20,7 @@ from freehold.operations.monitoring import status
 from freehold.running import site_proxy
 from freehold.terminal.progress import console
 
-PAGE = "docs/how-to/go-live.md"
+PAGE = "docs/start/go-live.md"
 DATA_HOSTS = 3
 # Restores are tested every night.
 TESTED_HOURS = 48

@@ -21,13 +21,13 @@ from freehold.operations.backup import recovery_sheet
 PROBE = Path(__file__).with_name("probe.py")
 SHOWN_UNITS = ",".join(f"{unit.name}:{unit.package}" for unit in components.UNITS if unit.is_shown)
 SWITCH = "alertmanager_dead_mans_switch_url"
-NO_SWITCH = "none: nobody notices if the alerts fail. Set alertmanager_dead_mans_switch_url, see docs/how-to/alerts.md"
+NO_SWITCH = "none: nobody notices if the alerts fail. Set alertmanager_dead_mans_switch_url, see docs/operate/alerts.md"
 RUNNING = {"running", "listening", "exited", "reloading"}
 # Alerts fire if anything is wrong, but for this one: it always fires, to show that alerting works.
 HEARTBEAT = "DeadMansSwitch"
 # The version of each package that Freehold's patches are written for.
 PATCHED = {"patroni": "4.0.7", "rabbitmq-server": "4.0.5"}
-PATCHES_PAGE = "docs/reference/upstream-patches.md"
+PATCHES_PAGE = "docs/reference/stores.md#patches"
 STORES = ("rabbitmq", "valkey")
 PROBE_SECONDS = 120
 

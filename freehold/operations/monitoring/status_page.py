@@ -15,7 +15,7 @@ LABEL_COLUMNS = 23
 DIGEST_CHARACTERS = 12
 # The groups that say what a host is for. The others follow from them.
 TIERS = ("edge", "app", "data", "ops", "volumes", "replica", "shard", "broker", "standby")
-NO_RECEIVERS = "nobody: alertmanager_receivers is empty, see docs/how-to/alerts.md"
+NO_RECEIVERS = "nobody: alertmanager_receivers is empty, see docs/operate/alerts.md"
 
 
 def show(inventory: str, *, as_json: bool = False, versions: bool = False, only: Sequence[str] = ()) -> int:
@@ -36,7 +36,7 @@ def print_wrong(problems: Sequence[str], memory_kills: Sequence[str]) -> None:
     for line in memory_kills:
         _line("killed for memory: ", line)
     if memory_kills:
-        print("Raise `memory_mb` of the service, or of the host. See docs/reference/memory.md")
+        print("Raise `memory_mb` of the service, or of the host. See docs/reference/inventory.md#memory")
 
 
 def _print(found: Status, *, versions: bool) -> None:

@@ -413,7 +413,7 @@ def run(inventory: str, state: Path) -> None:
                 f"inventories/{inventory}: {' and '.join(tier.policy for tier in TIERS)} are empty, so the number of "
                 "hosts does not follow the load. Set one in group_vars/all and run "
                 f"`{hint('converge', inventory=inventory)}`. "
-                "docs/how-to/scale.md has examples."
+                "docs/deploy/scaling.md has examples."
             )
         for scaler in scalers:
             scaler.begin()

@@ -56,7 +56,7 @@ BUCKETS = Part(
 
 def _check(inventory: str, name: str, facts: Mapping[str, Any]) -> None:
     if not facts["hosts"]:
-        raise UserError(f"inventories/{inventory} has no buckets. Set swift_secret (docs/how-to/buckets.md).")
+        raise UserError(f"inventories/{inventory} has no buckets. Set swift_secret (docs/deploy/files.md#buckets).")
     if name not in facts["names"]:
         raise WrongValueError("name", f"must be a bucket of the inventory: {', '.join(facts['names'])} (it is {name})")
 

@@ -167,5 +167,5 @@ def load(inventory: str, service: str, file: Path) -> None:
                 running.stdin.writelines(content)
         printed.seek(0)
         if running.returncode or not printed.read().endswith(sign):
-            raise UserError(f"The import of {file} failed. See docs/reference/needs.md#move-a-database-in.")
+            raise UserError(f"The import of {file} failed. See docs/deploy/stores.md#move-a-database-in.")
     print(f"{file} is imported into the database {database.name}.")

@@ -1,4 +1,4 @@
-"""`secrets set`, `list` and the other actions on the secrets of one service (docs/how-to/service-secrets.md)."""
+"""`secrets set`, `list` and the other actions on the secrets of one service (docs/deploy/secrets.md)."""
 
 import copy
 import getpass

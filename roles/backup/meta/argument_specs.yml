@@ -10,7 +10,7 @@ argument_specs:
     options:
       backup_offsite:
         description: >-
-          The off-site storage, outside of the platform (docs/how-to/backups.md). For S3 it has C(url), C(access_key),
+          The off-site storage, outside of the platform (docs/operate/backups.md). For S3 it has C(url), C(access_key),
           C(secret_key), and optionally C(region) and C(ca). For SFTP it has C(url), C(private_key) and C(host_key).
         type: dict
         default: {}

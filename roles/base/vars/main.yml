@@ -87,7 +87,7 @@ __base_rules:
   - that: ansible_version.full is version(__base_oldest_ansible, '>=')
     msg: >-
       ansible-core must be {{ __base_oldest_ansible }} or newer (it is {{ ansible_version.full }}). Use the Ansible
-      that is installed with `freehold` (docs/how-to/install.md).
+      that is installed with `freehold` (docs/start/servers.md#get-the-command).
   - that: __base_missing_groups | length == 0
     msg: >-
       groups without a host: {{ __base_missing_groups | join(', ') }}. Each needs at least one in

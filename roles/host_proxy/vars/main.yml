@@ -160,7 +160,7 @@ __host_proxy_rules:
   - that: topology_storage_hosts | length > 0 or __host_proxy_storage_gateways | length == 0
     msg: >-
       services: a service has the egress storage, needs a bucket or has a volume, but no host stores buckets. Set
-      swift_secret (docs/how-to/buckets.md).
+      swift_secret (docs/deploy/files.md#buckets).
   - that: "'amqps_out' in topology_ports or __host_proxy_amqp_gateways | length == 0"
     msg: "topology_ports must have `amqps_out: 15471` for services that need RabbitMQ."
   - that: "'valkey_out' in topology_ports or topology_own_valkeys | length == 0"

@@ -4,7 +4,9 @@ argument_specs:
     short_description: OpenBao, which encrypts and decrypts data for services
     description:
       - Runs on the hosts of the group C(identity), behind the host proxy, while a service needs C(encryption).
-      - Each server gets the same keys from its configuration, and stores nothing (docs/decisions/0048-encryption.md).
+      - >-
+        Each server gets the same keys from its configuration, and stores nothing
+        (docs/decisions/0041-rotation-in-three-steps.md).
     options:
       openbao_program:
         description: >-

@@ -43,4 +43,4 @@ __openbao_rules:
   - that: __openbao_fingerprints[:__openbao_known | length] == __openbao_known
     msg: >-
       openbao_secret and openbao_secrets_previous lack a value that {{ inventory_hostname }} has used, or have another
-      order. Encrypted data would be unreadable. Use the current vault (docs/how-to/encryption.md#replace-the-keys).
+      order. Encrypted data would be unreadable. Use the current vault (docs/deploy/secrets.md#replace-the-keys).

@@ -72,7 +72,7 @@ argument_specs:
       patroni_reserved_mb:
         description: >-
           Free disk space in MiB, of which no database can take more than half. It is at most a fifth of the disk. With
-          0, a database can fill the disk (docs/how-to/quotas.md).
+          0, a database can fill the disk (docs/deploy/stores.md#quotas).
         type: int
         default: 2048
       patroni_default_quota_mb:

@@ -312,17 +312,17 @@ __patroni_upgrade_rules:
     msg: >-
       PostgreSQL {{ __patroni_version }} is on {{ __patroni_same_hosts | join(', ') }}, and another version on
       {{ __patroni_other_hosts | join(', ') }}. Replace the hosts that `freehold status` does not show in the cluster
-      (docs/how-to/maintain-a-host.md).
+      (docs/operate/hosts.md).
   - that: __patroni_abandons or __patroni_other_hosts | length > 0
       or __patroni_all_found.values() | selectattr('is_ready') | length > 0
     msg: >-
       No host has data that can become PostgreSQL {{ __patroni_version }}. If an upgrade was interrupted, continue it
-      with its version, or abandon it (docs/how-to/postgresql-version.md).
+      with its version, or abandon it (docs/operate/hosts.md#change-the-major-version-of-postgresql).
   - that: __patroni_abandons or __patroni_found.data in [0, __patroni_version | int]
       or __patroni_found.data != __patroni_found.unfinished
     msg: >-
       The change to PostgreSQL {{ __patroni_found.unfinished }} has not ended. Continue it with that version, or abandon
-      it (docs/how-to/postgresql-version.md).
+      it (docs/operate/hosts.md#change-the-major-version-of-postgresql).
   - that: not __patroni_abandons or not __patroni_all_found.values() | selectattr('is_ready')
     msg: >-
       There is nothing to abandon, because the hosts have the data of PostgreSQL {{ __patroni_version }} in its place.

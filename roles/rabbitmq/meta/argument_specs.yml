@@ -16,7 +16,7 @@ argument_specs:
       rabbitmq_queue_quota_mb:
         description: >-
           Maximum size in MiB of each queue in the virtual hosts of C(needs), by default 128. With 0, only the disk
-          limits it (docs/how-to/quotas.md).
+          limits it (docs/deploy/stores.md#quotas).
         type: int
         default: "{{ topology_default_quotas.rabbitmq_queue_quota_mb }}"
       rabbitmq_max_queues:

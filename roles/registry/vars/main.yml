@@ -57,5 +57,5 @@ __registry_rules:
   - that: __registry_images.values() | reject('file') | length == 0
     msg: >-
       services: the archive {{ __registry_images.values() | reject('file') | join(', ') }} does not exist on the
-      controller. Set `archive` to the path of an OCI archive (docs/how-to/service-entry.md). `freehold up` builds
+      controller. Set `archive` to the path of an OCI archive (docs/reference/services.md). `freehold up` builds
       the images that come with Freehold.

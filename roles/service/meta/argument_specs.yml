@@ -52,7 +52,7 @@ argument_specs:
       service_compose_grants:
         description: >-
           What Compose files may use outside their own project. C(freehold deploy) checks it, and prints each missing
-          line (docs/how-to/compose.md).
+          line (docs/deploy/compose.md).
         type: list
         elements: dict
         default: []
@@ -119,7 +119,7 @@ argument_specs:
             description: Another repository or folder from which the project may be deployed. C(*) matches any text.
             type: str
       needs_secret:
-        description: The passwords for the C(needs) of all services are derived from it (docs/reference/needs.md).
+        description: The passwords for the C(needs) of all services are derived from it (docs/reference/services.md).
         type: str
         no_log: true
         default: ""

@@ -18,7 +18,7 @@ argument_specs:
       swift_default_quota_mb:
         description: >-
           Quota in MiB of each bucket that has no C(quota_mb), by default an eighth of the disk. With 0, it has none
-          (docs/how-to/quotas.md).
+          (docs/deploy/stores.md#quotas).
         type: int
         default: "{{ topology_default_quotas.swift_default_quota_mb }}"
       swift_volume_quota_mb:

@@ -238,7 +238,8 @@ topology_valkey_hosts: >-
   {{ groups['valkey'] | default([]) | difference(groups['shard'] | default([])) | sort
      or groups['valkey'] | default([]) | difference(groups['fleet_added'] | default([])) | sort }}
 
-# Policies for app hosts and for read replicas of PostgreSQL, whose number then follows the load (docs/how-to/scale.md).
+# Policies for app hosts and for read replicas of PostgreSQL, whose number then follows the load
+# (docs/deploy/scaling.md).
 # The keys are those of `scaling` of a service. If empty, the number changes only with ansible/scale.yml.
 topology_host_scaling: {}
 topology_replica_scaling: {}

@@ -38,13 +38,14 @@ argument_specs:
       topology_dns_zone:
         description: >-
           Domain for which the edge hosts are the name servers. They answer with the healthy ones among them
-          (docs/how-to/dns.md).
+          (docs/reference/other-setups.md#dns-from-the-edge-hosts).
         type: str
       topology_dns_seconds:
         description: How long clients may remember these answers (TTL), in seconds.
         type: int
       topology_bgp_address:
-        description: Address of the site that all edge hosts announce to routers with BGP (docs/how-to/bgp.md).
+        description: >-
+          Address of the site that all edge hosts announce to routers with BGP (docs/reference/other-setups.md#bgp).
         type: str
       topology_elastic_ip:
         description: >-
@@ -129,7 +130,7 @@ argument_specs:
       topology_operators:
         description: >-
           People with accounts of their own on the hosts, the dashboards and the log search. Each has C(name), C(role),
-          and C(email) or C(ssh_keys) (docs/how-to/access.md).
+          and C(email) or C(ssh_keys) (docs/operate/people.md).
         type: raw
       topology_people:
         description: The entries of C(topology_operators) with all keys, for roles to read.
@@ -138,7 +139,7 @@ argument_specs:
       topology_deploy_keys:
         description: >-
           Keys with which CI jobs release one application. C(freehold deploy-keys) writes them. Each has C(name),
-          C(public_key), C(project) or C(services), and optionally C(max_gb) (docs/how-to/deploy-from-ci.md).
+          C(public_key), C(project) or C(services), and optionally C(max_gb) (docs/deploy/releases.md#release-from-ci).
         type: raw
       topology_deploy_rights:
         description: What each of C(topology_deploy_keys) may release, by its name, for roles to read.
@@ -224,7 +225,7 @@ argument_specs:
       topology_published:
         description: >-
           Stores that outside clients reach through the edge: C(postgres), C(postgres_read) and C(rabbitmq), each with
-          C(port) and C(allow) (docs/how-to/tcp.md).
+          C(port) and C(allow) (docs/deploy/domains.md#tcp-ports).
         type: dict
       topology_calls:
         description: >-
@@ -297,7 +298,7 @@ argument_specs:
         elements: str
       topology_buckets:
         description: >-
-          Buckets with the S3 API (docs/how-to/buckets.md).
+          Buckets with the S3 API (docs/deploy/files.md#buckets).
         type: list
         elements: dict
         options:
@@ -450,7 +451,7 @@ argument_specs:
       external:
         description: >-
           Servers outside the platform that services use, such as a mail relay, RDS or S3, by a name of your choice
-          (docs/reference/external.md).
+          (docs/reference/services.md#external-servers).
         type: raw
       topology_needs:
         description: The databases, queues, buckets and clients that services need, for roles to read.

@@ -64,7 +64,7 @@ argument_specs:
         default: ""
         no_log: true
       needs_secret:
-        description: The passwords for the C(needs) of all services are derived from it (docs/reference/needs.md).
+        description: The passwords for the C(needs) of all services are derived from it (docs/reference/services.md).
         type: str
         no_log: true
         default: ""

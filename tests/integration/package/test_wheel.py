@@ -58,7 +58,7 @@ def test_the_wheel_has_every_module_but_those_for_developers(wheel: Path) -> Non
 
 
 def test_ansible_galaxy_builds_the_same_collection(wheel: Path, tmp_path: Path) -> None:
-    """With the commands of docs/contributing/ansible.md."""
+    """With the commands of docs/contributing.md#roles."""
     subprocess.run(["cp", "-rL", paths.COLLECTION, tmp_path / "collection"], check=True)
     subprocess.run(["ansible-galaxy", "collection", "build", "collection"], check=True, cwd=tmp_path)
     (built,) = tmp_path.glob("*.tar.gz")

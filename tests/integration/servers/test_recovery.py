@@ -21,7 +21,7 @@ from tests.integration.servers.provider import Provider
 from tests.support import buckets, openbao, watch
 
 OBJECTS = {"plain.txt": b"plain", "a folder/Größe 1+1 %41?.txt": b"odd", "large": bytes(range(256)) * 40000}
-# As docs/how-to/disaster-recovery.md promises.
+# As docs/operate/recovery.md promises.
 LOST_SECONDS = 60
 # Like the storage of a provider: SFTP, and no shell.
 SFTP_SERVER = """

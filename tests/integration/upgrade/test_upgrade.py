@@ -4,7 +4,6 @@ import os
 import shlex
 import subprocess
 from collections.abc import Iterator
-from contextlib import AbstractContextManager, nullcontext
 
 import httpx
 import pytest
@@ -14,7 +13,7 @@ from tests import ROOT
 from tests.support import guestbook, health, ledger
 from tests.support.commands import freehold
 from tests.support.orders import Load
-from tests.support.people import browser, log_in, logging_in, new_user, sign_up
+from tests.support.people import browser, keeping_alive, log_in, logging_in, new_user, sign_up
 from tests.support.site import Site
 
 GUESTBOOK = ROOT / "build" / "guestbook"
@@ -89,8 +88,7 @@ def test_an_upgrade_loses_nothing_and_fails_no_request(site: Site) -> None:
         before = stored(site, client)
         load = Load(site, SKUS, rate=RATE, name="upgrade", mixed=True)
         # On a slow machine the upgrade takes longer than an unused session lasts.
-        logins: AbstractContextManager[list[str]] = logging_in(site, user, pause=2, in_use=client)
-        with nullcontext([]) if IS_INTERRUPTED else logins as subjects:
+        with keeping_alive(client) if IS_INTERRUPTED else logging_in(site, user, pause=2, in_use=client) as subjects:
             load.during(up)
         me = client.get("/v1/me")
         if me.is_success:  # a lost session fails the test below, after the checks of the data
@@ -102,12 +100,11 @@ def test_an_upgrade_loses_nothing_and_fails_no_request(site: Site) -> None:
     assert {host.name: host.address for host in site.lab.hosts()} == hosts
     assert former.items() <= secrets(site).items()
     assert ledger.check(site, earlier.accepted | load.accepted, SETTLE_SECONDS).faults == []
-    if IS_INTERRUPTED:
-        return
-    assert not load.failed, load.complaint()
     assert me.status_code == httpx.codes.OK, f"the session from before the upgrade is gone: {me.text}"
     assert me.json()["subject"] == subject
-    assert set(subjects) == {subject}
+    if not IS_INTERRUPTED:
+        assert not load.failed, load.complaint()
+        assert set(subjects) == {subject}
 
 
 def up() -> None:

@@ -45,7 +45,7 @@ base:
   - vars: {__base_name: dätä}
     says: ["dätä: the name of a host must have", all ASCII]
   - vars: {__base_oldest_ansible: "99.1"}
-    says: [ansible-core must be 99.1 or newer, docs/how-to/install.md]
+    says: [ansible-core must be 99.1 or newer, docs/start/servers.md#get-the-command]
   - vars: {address: "2001:db8::49"}
     says: [address of data1 must be an IPv4 address, "2001:db8::49", IPv6]
   - vars: {address: data1.example.com}

@@ -11,7 +11,7 @@ from pika.adapters.blocking_connection import BlockingChannel
 # The first is enough for the broker to rewrite its log and to take checkpoints.
 MESSAGES = {"blackout-long": 20_000, "blackout-new": 1}
 BYTES, BATCH = 4000, 500
-# A broker saves the name of a new queue only after a while: see the limits in docs/reference/rabbitmq.md.
+# A broker saves the name of a new queue only after a while: see the limits in docs/reference/stores.md.
 NEW_SECONDS = 2
 
 

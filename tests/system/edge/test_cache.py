@@ -1,4 +1,4 @@
-"""The edge caches what is public, and nothing else (docs/how-to/cache.md)."""
+"""The edge caches what is public, and nothing else (docs/deploy/protection.md#cache)."""
 
 import io
 import time

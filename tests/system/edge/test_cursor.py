@@ -1,4 +1,4 @@
-"""The cache keeps responses until their service purges them (docs/how-to/cache.md)."""
+"""The cache keeps responses until their service purges them (docs/deploy/protection.md#cache)."""
 
 import time
 import uuid

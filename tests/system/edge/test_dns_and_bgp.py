@@ -1,4 +1,4 @@
-"""DNS and BGP lead users to healthy edge hosts (docs/how-to/dns.md, docs/how-to/bgp.md)."""
+"""DNS and BGP lead users to healthy edge hosts (docs/reference/other-setups.md, docs/reference/other-setups.md)."""
 
 import ssl
 import threading

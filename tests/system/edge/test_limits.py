@@ -1,4 +1,4 @@
-"""Limits and bans hit the client that earns them, and nobody else (docs/how-to/limits.md)."""
+"""Limits and bans hit the client that earns them, and nobody else (docs/deploy/protection.md#limits)."""
 
 import html
 import json

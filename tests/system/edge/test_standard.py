@@ -1,4 +1,4 @@
-"""Routes with `profile: standard`, other ports, gRPC and wildcards (docs/reference/edge.md#ordinary-applications)."""
+"""Routes with `profile: standard`, other ports, gRPC and wildcards (docs/reference/edge.md#profiles)."""
 
 from collections.abc import Iterator
 from http import HTTPStatus

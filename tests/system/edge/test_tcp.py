@@ -1,4 +1,4 @@
-"""The edge publishes a TCP service and the stores, for allowed addresses only (docs/how-to/tcp.md)."""
+"""The edge publishes a TCP service and the stores, for allowed addresses only (docs/deploy/domains.md#tcp-ports)."""
 
 import socket
 import ssl

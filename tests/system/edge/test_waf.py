@@ -1,4 +1,4 @@
-"""The WAF blocks attacks, lets ordinary requests pass, and inspects only what it must (docs/how-to/waf.md)."""
+"""The WAF blocks attacks, lets ordinary requests pass, and inspects only what it must (docs/deploy/protection.md)."""
 
 import json
 import socket

@@ -1,4 +1,4 @@
-"""Services and the shop encrypt with keys that they never see (docs/how-to/encryption.md)."""
+"""Services and the shop encrypt with keys that they never see (docs/deploy/secrets.md#encrypt-data)."""
 
 import base64
 import hmac

@@ -1,4 +1,7 @@
-"""An entry of `services` says what it needs, and an ordinary Django application gets it (docs/reference/needs.md)."""
+"""An entry of `services` says what it needs, and an ordinary Django application gets it.
+
+See docs/reference/services.md#needs.
+"""
 
 import base64
 import html

@@ -1,4 +1,4 @@
-"""A service uses a database, a bucket and a mail relay that `external` names (docs/reference/external.md)."""
+"""A service uses a database, a bucket and a mail relay that `external` names (docs/reference/services.md)."""
 
 import json
 from collections.abc import Iterator

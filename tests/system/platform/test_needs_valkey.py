@@ -1,4 +1,4 @@
-"""Celery and BullMQ use a Valkey of their own, which survives its hosts (docs/reference/needs.md#valkey)."""
+"""Celery and BullMQ use a Valkey of their own, which survives its hosts (docs/deploy/stores.md#valkey)."""
 
 import json
 import shutil

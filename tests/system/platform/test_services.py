@@ -52,7 +52,7 @@ def test_no_container_has_a_copy_of_its_image(site: Site) -> None:
 
 
 def test_an_operator_reaches_the_dead_letters_by_a_replica(site: Site) -> None:
-    """The command uses the replica's settings, secrets and RabbitMQ permissions: see docs/reference/rabbitmq.md."""
+    """The command uses the replica's settings, secrets and RabbitMQ permissions: see docs/reference/stores.md."""
     for service in ("orders-api", "orders-worker"):
         command = f"sudo podman exec {service}-1 orders dead-letters"
         for host in site.groups["app"]:

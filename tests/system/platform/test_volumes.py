@@ -1,4 +1,4 @@
-"""The files of a volume outlast containers, mistakes and their host (docs/how-to/volumes.md)."""
+"""The files of a volume outlast containers, mistakes and their host (docs/deploy/files.md)."""
 
 import json
 import re

@@ -1,4 +1,4 @@
-"""With one entry, any container becomes a service of the platform, as docs/how-to/service-entry.md describes."""
+"""With one entry, any container becomes a service of the platform, as docs/reference/services.md describes."""
 
 import json
 import shlex

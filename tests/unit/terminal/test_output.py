@@ -31,7 +31,7 @@ def clone(tmp_path: Path) -> Path:
 
 
 def test_the_secrets_of_a_fresh_clone_go_into_a_vault(clone: Path, tmp_path: Path) -> None:
-    """By the line of docs/how-to/existing-servers.md, which may be the first command that a user runs."""
+    """By the line of docs/start/servers.md, which may be the first command that a user runs."""
     password, vault = tmp_path / "password", tmp_path / "vault.yml"
     password.write_text("a password\n", encoding="utf-8")
     env = {

@@ -196,4 +196,6 @@ def _report_closed(service: Service, project: Project) -> None:
         service.notes.append(f"ports: only the project reaches {http}. {advice}")
     others = ", ".join(dict.fromkeys(str(one) for one in closed if not one.may_be_http))
     if others and not known_images.is_tool(service):
-        service.notes.append(f"ports: {others} is not public, because a route takes only HTTP (docs/how-to/tcp.md).")
+        service.notes.append(
+            f"ports: {others} is not public, because a route takes only HTTP (docs/deploy/domains.md#tcp-ports)."
+        )

@@ -11,7 +11,7 @@ topology_vip: 198.51.100.30
 # topology_controller_networks: [203.0.113.10/32]
 
 # Folder with the key of the certificate authority, and with images and programs for the hosts. Back it up
-# (docs/how-to/certificates-and-secrets.md).
+# (docs/deploy/domains.md).
 topology_state_dir: "{{ inventory_dir }}/../../.state/{{ inventory_dir | basename }}"
 # The first image of each service, as `freehold prepare` built it.
 topology_service_images: >-

@@ -1,4 +1,4 @@
-"""Ordinary clients use the stores of needs with `trusted`, and nobody else does (docs/reference/needs.md)."""
+"""Ordinary clients use the stores of needs with `trusted`, and nobody else does (docs/reference/services.md#needs)."""
 
 import json
 import textwrap
