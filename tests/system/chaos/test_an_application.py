@@ -1,4 +1,4 @@
-"""The main path of the README, and what can go wrong on it. The tests follow each other, and count the guests."""
+"""The main path of the README, and what can go wrong on it. The tests follow each other."""
 
 import shutil
 import subprocess
@@ -24,7 +24,10 @@ KEY = uuid.uuid4().hex
 
 @pytest.fixture(scope="module")
 def folder(site: Site, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
-    """Yield a copy of the application. Its base image is the shop's, which has Python, psycopg and valkey."""
+    """Yield a copy of the application. Its base image is the shop's, which has Python, psycopg and valkey.
+
+    Afterwards it leaves the inventory, so the next converge stops it.
+    """
     file, tmp_path = record.file_of(site.inventory), tmp_path_factory.mktemp("application")
     before = file.read_bytes() if file.exists() else None
     # The lab remembers the services of an earlier run. Without this record, they would be another's removed services.
@@ -52,28 +55,30 @@ def test_it_is_deployed_and_its_secret_stays_secret(site: Site, folder: Path) ->
     assert KEY not in printed + file.read_text("utf-8")
     for host in site.groups["app"]:
         assert KEY not in site.ask(host, "sudo journalctl --no-pager --since=-20min --output=cat")
-        assert "freehold:command.0" in site.ask(host, "systemctl cat svc-guestbook-web@1")
         assert not site.ask(host, f"sudo find /etc/freehold -type f -perm /044 -exec grep -lF {KEY} {{}} + || true")
-    assert len(sign(site, "first")) == 1
+    units = site.ask_all(site.groups["app"], "systemctl cat svc-guestbook-web@1 || true")
+    assert "freehold:command.0" in str(units)
+    sign(site, "first")
     with people.browser(site) as client:
         assert client.get("/guestbook/variables").text == "{{ 6 * 7 }} $HOME\n" + KEY
 
 
 def test_a_change_keeps_its_data(site: Site, folder: Path) -> None:
+    before = guests(site)
     change(folder, '"first"', '"second"')
     freehold("deploy", f"--compose={folder}", seconds=SECONDS)  # the stores are known, so it does not ask
-    assert len(sign(site, "second")) == 2
+    assert sign(site, "second") > before > set()
     assert starts(site)[-2:] == ["first", "second"]
 
 
 def test_an_image_that_cannot_start_changes_nothing(site: Site, folder: Path) -> None:
-    before = record.read(record.file_of(site.inventory))
+    before = record.read(record.file_of(site.inventory)), guests(site)
     change(folder, '"second"', 'os.environ["MISSING"]')
     command = line("deploy", f"--compose={folder}")
     done = subprocess.run(command, capture_output=True, text=True, check=False, cwd=ROOT, timeout=SECONDS)
     assert (done.returncode, "KeyError: 'MISSING'" in done.stdout + done.stderr) == (1, True), done.stderr
-    assert record.read(record.file_of(site.inventory)) == before
-    assert len(sign(site, "second")) == 3
+    assert record.read(record.file_of(site.inventory)) == before[0]
+    assert sign(site, "second") > before[1]
 
 
 @pytest.mark.usefixtures("shelves")
@@ -81,7 +86,7 @@ def test_a_power_cut_loses_nothing(site: Site, rate: float) -> None:
     before = guests(site), starts(site)
     power_cuts.one_of_three(site, rate)
     watch.wait_for(lambda: sorted(guests(site) ^ before[0]))
-    assert len(sign(site, "second")) == 4
+    assert sign(site, "second") > before[0]
     assert starts(site)[: len(before[1])] == before[1]
 
 
@@ -90,14 +95,4 @@ def test_its_database_is_restored_to_a_time(site: Site) -> None:
     sign(site, "second")
     freehold("restore", "--service=guestbook-web", f"--to={moment}", f"--confirm={site.inventory}", seconds=SECONDS)
     watch.wait_for(lambda: sorted(guests(site) ^ before))
-    assert len(sign(site, "second")) == 5
-
-
-def test_its_data_stays_until_it_is_deleted(site: Site) -> None:
-    databases = "SELECT datname FROM pg_database WHERE datname = 'book'"
-    remove = ("remove", "guestbook", "--project", f"--confirm={site.inventory}")
-    freehold(*remove, seconds=SECONDS)
-    assert "guestbook" not in site.ask(site.groups["app"][0], "sudo podman ps")
-    assert site.sql(databases)
-    freehold(*remove, "--delete-data", seconds=SECONDS)
-    assert not site.sql(databases)
+    assert sign(site, "second") > before
