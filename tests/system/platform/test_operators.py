@@ -43,6 +43,11 @@ def ends_well(process: subprocess.Popen[str]) -> None:
     assert process.returncode == 0, deploys.complaint(printed)
 
 
+def stopped_at_the_lock(recap) -> bool:
+    """Only the check of the inventory's names comes before the lock."""
+    return all(seen.ok <= 1 and not seen.changed for seen in recap.values())
+
+
 def line_of(process: subprocess.Popen[str], *beginnings: str) -> str:
     """Return the next line that begins in one of these ways."""
     assert process.stdout is not None
@@ -79,7 +84,7 @@ def test_a_controller_without_the_authority_changes_nothing(site: Site, tmp_path
         "-e", json.dumps({"topology_state_dir": str(tmp_path), "backup_passphrase": ""})
     )
     assert "copy the folder from the controller that installed them" in " ".join(printed.split())
-    assert not any(seen.ok for seen in recap.values())
+    assert stopped_at_the_lock(recap)
     assert not (tmp_path / "pki").exists()
 
 
@@ -88,7 +93,7 @@ def test_an_outdated_vault_changes_nothing(site: Site) -> None:
     given = {"backup_passphrase": "from before the last rotation", "backup_passphrases_previous": []}
     recap, _, printed = deploys.converge("-e", json.dumps(given), "--limit", site.groups["data"][0])
     assert "get the new vault" in " ".join(printed.split())
-    assert not any(seen.ok for seen in recap.values())
+    assert stopped_at_the_lock(recap)
 
 
 def test_an_inventory_that_is_behind_changes_nothing(site: Site, tmp_path: Path) -> None:
@@ -100,6 +105,6 @@ def test_an_inventory_that_is_behind_changes_nothing(site: Site, tmp_path: Path)
     try:
         recap, _, printed = deploys.converge()
         assert "it lacks changes in group_vars/all/new.yml." in " ".join(printed.split())
-        assert not any(seen.ok for seen in recap.values())
+        assert stopped_at_the_lock(recap)
     finally:
         revisions.Revisions.of(site.inventory).note()
