@@ -103,17 +103,16 @@ def test_the_machines_are_the_inventorys_hosts(
 
 
 def test_vagrant_up_has_what_site_yml_asks_for(described: dict[str, Any]) -> None:
-    """Once, however many machines come. Make says here what it would do."""
+    """Once, however many machines come. With `--help`, the command checks its words and creates nothing."""
     (trigger,) = {json.dumps(found) for machine in described["machines"].values() for found in machine["before_up"]}
     asked = json.loads(trigger)
     assert asked["on"] == [next(iter(described["machines"]))]
-    command = shlex.split(asked["command"])
-    done = subprocess.run([*command, "--dry-run"], capture_output=True, text=True, check=False, cwd=VAGRANT)
-    assert "-m freehold prepare" in done.stdout, done.stdout + done.stderr
-    # The program reads the inventory from its environment. Here another one runs instead, which prints it.
-    command += ["--silent", "--no-print-directory", "--old-file=venv", "FREEHOLD=printenv INVENTORY #"]
-    done = subprocess.run(command, capture_output=True, text=True, check=False, cwd=VAGRANT)
-    assert done.stdout == "vagrant\n", done.stdout + done.stderr
+    *shell, script, folder = shlex.split(asked["command"])
+    assert script.endswith(" prepare --inventory vagrant")
+    done = subprocess.run(
+        [*shell, f"{script} --help", folder], capture_output=True, text=True, check=False, cwd=VAGRANT
+    )
+    assert "Usage: freehold prepare" in done.stdout, done.stdout + done.stderr
 
 
 def test_no_key_that_everybody_has_is_left(described: dict[str, Any]) -> None:
