@@ -10,7 +10,7 @@
 #
 # With `-e canary=true` the first host tries the image before the others. The edges send it a small share of the
 # requests, then larger ones (haproxy_canary_percents, haproxy_canary_seconds). If it fails more requests than the other
-# hosts, or is slower, it returns to the previous image and the deploy ends (docs/reference/services.md).
+# hosts, or is slower, it returns to the previous image and the deploy ends (docs/deploy/releases.md).
 - name: Wait for other operators
   import_playbook: turn.yml
   vars: {__turn_applies: true}
@@ -25,6 +25,8 @@
     __deploy_named: "{{ topology_services | selectattr('name', 'in', service | default('') | split(',')) }}"
     __deploy_asked: {name: asked, image: "{{ image | default('') }}", archive: "{{ archive | default('') }}"}
     __deploy_webs: "{{ __deploy_named | selectattr('kind', 'eq', 'web') | selectattr('routes') }}"
+    __deploy_percents: "{{ hostvars[groups.edge[0]].haproxy_canary_percents | default([1]) }}"
+    __deploy_seconds: "{{ hostvars[groups.edge[0]].haproxy_canary_seconds | default(5) }}"
     __deploy_hosts: >-
       {{ __deploy_named | map(attribute='hosts') | unique | map('extract', groups) | flatten | unique
          | intersect(ansible_play_hosts_all) | sort }}
@@ -57,6 +59,10 @@
             msg: >-
               canary needs at least two hosts, because it compares them. The service is deployed only to
               {{ __deploy_hosts | join(', ') }}. Leave canary out.
+          - that: __deploy_percents | length > 0 and __deploy_percents | reject('in', range(1, 100)) | length == 0
+            msg: "haproxy_canary_percents must be a list of shares from 1 to 99 (it is {{ __deploy_percents }})."
+          - that: __deploy_seconds | int >= 5
+            msg: "haproxy_canary_seconds must be at least 5 (it is {{ __deploy_seconds }})."
 
     - name: Compute the variables that all roles share
       ansible.builtin.import_role:

@@ -183,11 +183,15 @@ class Leader:
             self._require(PREPARE, [name], self._hosts[name][:1])
             self._say("prepared", name)
 
-    def _choose_canary(self) -> Canary:
+    def _choose_canary(self) -> Canary | None:
         """Return a trial of the services with routes. Those that keep their image would hide the errors of others."""
         routed = [name for name in self._images if name in self._config["routed"]]
-        if not (names := [name for name in routed if self._images[name] != self._board.image(name)] or routed):
+        if not routed:
             raise FailedError("A canary needs a service with `routes`. Leave canary out.")
+        changed = [name for name, image in self._images.items() if image != self._board.image(name)]
+        if not (names := [name for name in routed if name in changed or not changed]):
+            self._say("note", "no service with routes has a new image, so there is no canary")
+            return None
         for name in names:
             if name in (*self._config["singletons"], *self._config["keep_files"]) or len(self._hosts[name]) <= 1:
                 raise FailedError(f"A canary compares hosts, but {name} runs on only one. Leave canary out.")

@@ -226,9 +226,14 @@ def test_a_leader_goes_on_without_its_caller_and_playbooks_wait(hosts: Hosts, mo
         assert leader.stdout is not None
         leader.stdout.close()
         assert wait_for(lambda: "web a:20" in hosts.shares(), 60)
-        service_images.await_releases(hosts.board, ["web"])
+        service_images.await_releases(hosts.board, ["web"])  # type: ignore[arg-type]  # the collection's name for it
         assert hosts.shares() == set()
     assert (leader.returncode, hosts.board.image("web"), hosts.shares()) == (0, "new", set())
+
+
+def test_a_canary_does_not_compare_an_image_with_itself(hosts: Hosts) -> None:
+    assert hosts.release("old", stages=[{"web": "old", "worker": "new"}], canary_seconds=600) == "done changed"
+    assert (hosts.board.image("worker"), hosts.shares()) == ("new", set())
 
 
 def test_what_cannot_be_compared_changes_no_host(hosts: Hosts) -> None:

@@ -42,5 +42,5 @@
     haproxy_failed: "{{ haproxy_now.counts[0].failed - haproxy_then.counts[0].failed }}"
     haproxy_errors: "{{ haproxy_now.counts[0].errors - haproxy_then.counts[0].errors }}"
     haproxy_counted: >-
-      {{ ['errors'] if haproxy_errors > 50 else ['retries'] if haproxy_failed > 50
+      {{ ['errors'] if haproxy_errors | int > 50 else ['retries'] if haproxy_failed | int > 50
          else ['late answers'] if haproxy_now.times[0] | select('ge', 250) | length > 50 else [] }}
