@@ -213,9 +213,9 @@ def test_a_failed_first_deploy_leaves_no_entry(hello: Project) -> None:
     assert set(hello.site.ask_all(hello.site.groups["app"], ask).values()) == {"1\n"}
 
 
-def test_a_job_waits_until_a_service_is_healthy_also_after_a_failed_first_deploy(hello: Project) -> None:
-    with removed_afterwards(hello.site, "awaited"):
-        project = Project(hello.site, "awaited")
+def test_a_job_waits_until_a_service_is_healthy_also_after_a_failed_first_deploy(site: Site) -> None:
+    with removed_afterwards(site, "awaited"):
+        project = Project(site, "awaited")
         assert "the job fails" in run(*project.prepare("fails"), status=1)
         run(*project.prepare(FIRST))
         assert [key for key, _ in project.replicas()] == ["store"]
