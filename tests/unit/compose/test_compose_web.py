@@ -79,9 +79,9 @@ def test_without_a_domain_only_an_open_port_becomes_public(shop: Shop) -> None:
 def test_the_sample_shop_is_no_dead_end(shop: Shop) -> None:
     shop.inventory = replace(HOSTS, services=[{"name": "orders-api", "routes": [{"path": "/"}]}], site="example.com")
     stops = said(shop.plan(WEB), "STOP")
-    assert ("--domain" in stops, "#without-the-sample-shop" in stops) == (True, True)
+    assert ("--domain" in stops, "#turn-it-off" in stops) == (True, True)
     assert shop.plan(WEB, domain=DOMAIN).is_possible
-    assert "#without-the-sample-shop" in said(shop.plan(WEB, domain="example.com"), "STOP")
+    assert "#turn-it-off" in said(shop.plan(WEB, domain="example.com"), "STOP")
 
 
 @pytest.mark.parametrize("is_on", [True, False])

@@ -264,7 +264,7 @@ def test_patches_for_another_version_are_shown(
 
 
 def test_the_page_of_patches_has_the_same_versions() -> None:
-    page = (paths.HOME / status.PATCHES_PAGE).read_text(encoding="utf-8")
+    page = (paths.HOME / status.PATCHES_PAGE.partition("#")[0]).read_text(encoding="utf-8")
     assert dict(re.findall(r"(?m)^\| `([a-z-]+)` \| ([\d.]+) \|", page)) == status.PATCHED
 
 
