@@ -265,7 +265,8 @@ def test_patches_for_another_version_are_shown(
 
 def test_the_page_of_patches_has_the_same_versions() -> None:
     page = (paths.HOME / status.PATCHES_PAGE.partition("#")[0]).read_text(encoding="utf-8")
-    assert dict(re.findall(r"(?m)^\| `([a-z-]+)` \| ([\d.]+) \|", page)) == status.PATCHED
+    (versions,) = re.findall(r"Debian's Patroni ([\d.]+) and RabbitMQ ([\d.]+) ", page)
+    assert versions == (status.PATCHED["patroni"], status.PATCHED["rabbitmq-server"])
 
 
 def test_only_stores_of_the_inventory_are_missed() -> None:
