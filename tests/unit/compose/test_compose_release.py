@@ -3,6 +3,7 @@
 import json
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -78,3 +79,9 @@ def test_another_folder_is_refused(deployed) -> None:
     _, rights, folder = deployed
     with pytest.raises(UserError, match=r"Run this in the folder of compose\.yaml"):
         sources.changes(rights.sources, folder / "app")
+
+
+def test_a_ci_job_needs_neither_ansible_nor_cryptography() -> None:
+    """The jobs in docs/ci install only a few small libraries."""
+    code = "import sys; sys.modules.update(ansible=None, cryptography=None); import freehold.deploy.from_ci"
+    subprocess.run([sys.executable, "-c", code], check=True)
