@@ -108,7 +108,7 @@ def _drill(inventory: str, name: str) -> int:
             type=SomeOf("suites", _suites),
             default="",
             example="deploys,aws",
-            help="Suites or topics. The default is all suites that need no special machines.",
+            help="Suites or topics. The default is all suites but those marked By name.",
         ),
     ],
 )
