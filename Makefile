@@ -60,6 +60,6 @@ dashboards: venv ## Build the dashboards, and the rules and alerts of the servic
 	$(FREEHOLD) dashboards
 
 requirements: venv ## Update the pinned versions in requirements.txt.
-	for folder in . tests/load/peer tests/system/platform/notes; do (cd $$folder && CUSTOM_COMPILE_COMMAND="make requirements" \
+	for folder in . tests/load/peer tests/system/services/programs/notes; do (cd $$folder && CUSTOM_COMPILE_COMMAND="make requirements" \
 	  "$(CURDIR)/.venv/bin/pip-compile" --quiet --upgrade --generate-hashes --allow-unsafe --strip-extras \
 	  --no-emit-index-url --no-emit-trusted-host --no-emit-find-links requirements.in) || exit; done

@@ -1,4 +1,4 @@
-"""The document of a receipt. tests/system/platform/test_receipts.py runs the task with the platform's bucket."""
+"""The document of a receipt. tests/system/services/test_receipts.py runs the task with the platform's bucket."""
 
 import io
 from datetime import datetime

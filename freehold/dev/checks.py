@@ -73,7 +73,7 @@ class Check:
 
 def pytest(name: str, folders: Iterable[str], env: dict[str, str] | None = None) -> Check:
     """Return a check that runs pytest over some files or folders."""
-    return Check(name, ["pytest", "--quiet", "-p", "no:cacheprovider", *folders], env, is_pytest=True)
+    return Check(name, ["pytest", "--quiet", "--durations=20", "-p", "no:cacheprovider", *folders], env, is_pytest=True)
 
 
 def install(programs: dict[str, str], current: Phase) -> None:

@@ -17,13 +17,12 @@ from freehold.terminal.progress import Phase
 # Names a topic in pytest's environment: only the slow tests of that topic run.
 TOPIC = "FREEHOLD_PART"
 RECORD = testing.ROOT / "tests" / "results.json"
-RELEASES = ("fe09598", "5730d212", "2688d7d7")
 # These need a host for each job.
 NINE_HOSTS = {*suites.topics("nine-hosts"), "aws-host"}
 # Each topic selects its tests from all of these.
 FOLDERS = ["tests/integration", *testing.IN_LAB]
 PROGRAMS = {
-    "valkey": {"npm": "npm"},
+    "services": {"npm": "npm"},
     "servers-dns": {"/usr/share/doc/libnss-wrapper": "libnss-wrapper", "curl": "curl"},
     "routed-network": {"wirefilter": "vde-wirefilter", "vde_plug": "vdeplug"},
     "arm": {**prerequisites.IMAGE, "qemu-aarch64-static": "qemu-user-static"},
@@ -32,13 +31,10 @@ PROGRAMS = {
 }
 
 
-def _upgrade(current: Phase) -> Result:
+def _upgrade(release: str, current: Phase) -> Result:
     install(prerequisites.LAB, current)
-    command = ["tests/integration/upgrade/run", "--quiet"]
-    checks = [
-        Check(f"upgrade {one}", command, os.environ | {"FREEHOLD_RELEASE": one}, is_pytest=True) for one in RELEASES
-    ]
-    return run_checks(checks, current, at_once=1)  # all use the same clone
+    command, env = ["tests/integration/upgrade/run", "--quiet"], os.environ | {"FREEHOLD_RELEASE": release}
+    return run_checks([Check(f"from-{release}", command, env, is_pytest=True)], current)
 
 
 def _without_lab(topic: str, current: Phase) -> Result:
@@ -54,11 +50,9 @@ def _in_empty_lab(topic: str, current: Phase) -> Result:
 ALONE: dict[str, Callable[[Phase], Result]] = {
     "app": partial(testing.app, everything=True),
     "roles": partial(testing.roles, everything=True),
-    "upgrade": _upgrade,
-    **{one: partial(_without_lab, one) for one in ("aws-nine", "aws-three", "package", "idle-stores", "arm", "vm")},
-    **{one: partial(_in_empty_lab, one) for one in ("containers", "empty", "recovery", "laptop")},
-    **{one: partial(_in_empty_lab, one) for one in ("servers", "servers-habits", "servers-dns")},
-    **{one: partial(_in_empty_lab, one) for one in ("networks", "routed-network", "vm-host")},
+    **{topic: partial(_upgrade, release) for topic, release in suites.RELEASES.items()},
+    **{one: partial(_without_lab, one) for one in ("aws-nine", "aws-three", "package", "arm", "vm")},
+    **{one: partial(_in_empty_lab, one) for one in ("containers", "programs", "vm-host", *suites.topics("rented"))},
 }
 
 

@@ -12,31 +12,27 @@ class Suite(NamedTuple):
 
 # Between two topics, `freehold up` undoes what the inventory describes. A topic that leaves more behind comes last:
 # changed packages or replica counts, a filled disk, a database that was restored or converted.
+RELEASES = {f"from-{commit}": commit for commit in ("2688d7d7", "5730d212", "fe09598")}
 FULL = {
-    "components": Suite("The order service, each role and containers, alone", ("app", "roles", "containers")),
-    "deploys": Suite(
-        "Ways to run a service",
-        ("tutorial", "calls", "applications", "releases", "daily", "tasks", "access", "receipts"),
+    "components": Suite("The order service, each role and programs, alone", ("app", "roles", "containers", "programs")),
+    "deploys": Suite("Compose projects and their releases", ("applications", "habits", "releases", "tutorial")),
+    "features": Suite("Every need and kind of service; the edge with everything on", ("services", "edge")),
+    "maintenance": Suite(
+        "Restarts, updates, new secrets and PostgreSQL", ("drills", "updates", "rotation", "postgres")
     ),
-    "service-data": Suite("What services store", ("needs", "valkey", "volumes")),
-    "keys": Suite("Encryption for services", ("encryption", "encryption-rotation")),
-    "traffic": Suite("The edge with everything on", ("edge", "edge-network")),
-    "storage": Suite("Buckets, backups and a lost platform", ("buckets", "backups", "recovery")),
-    "maintenance": Suite("Restarts and updates", ("drills", "drills-hosts", "updates")),
-    "renewals": Suite("New certificates, secrets and PostgreSQL", ("rotation", "secrets", "postgres")),
-    "faults": Suite("Slow, hanging and crashed programs; power cuts", ("overload", "hangs", "crashes", "blackouts")),
+    "faults": Suite("Hanging and crashed programs, power cuts, restores", ("hangs", "crashes", "blackouts", "storage")),
     "rented": Suite(
-        "Existing servers and their networks",
-        ("servers", "servers-habits", "servers-dns", "laptop", "networks", "routed-network"),
+        "Existing servers, their networks, and their loss",
+        ("servers", "servers-dns", "routed-network", "laptop", "recovery"),
     ),
-    "installation": Suite("The package, and platforms without the shop", ("empty", "package", "idle-stores")),
-    "upgrade": Suite("The upgrade from each release", ("upgrade",)),
+    "installation": Suite("The package, and a platform without the shop", ("package",)),
+    "upgrade": Suite("The upgrade from each release", tuple(RELEASES)),
 }
 BY_NAME = {
     # `watching` compares a second run with the lab's first.
     "nine-hosts": Suite(
         "By name: a host for each job, and hosts that are added",
-        ("watching", "services", "tiers", "lab", "scaling", "stores", "hosts-replaced", "hosts"),
+        ("watching", "entries", "tiers", "lab", "scaling", "stores", "hosts-replaced", "hosts"),
     ),
     "aws": Suite("By name: AWS in a simulator", ("aws-nine", "aws-three", "aws-host")),
     "virtual-machines": Suite("By name: hosts with a kernel of their own", ("vm", "vm-host")),

@@ -35,7 +35,9 @@ LAB_FREE = {
     "files": ["tests/static/consistency", "tests/static/vagrant", "tests/static/docs"],
 }
 # Those of the tier `system`, in this order. `freehold up` runs tests/smoke itself.
-IN_LAB = [f"tests/system/{one}" for one in ("platform", "edge", "applications", "chaos", "drills", "operations")]
+IN_LAB = [
+    f"tests/system/{one}" for one in ("platform", "services", "edge", "applications", "chaos", "drills", "operations")
+]
 QUICK = ["-m", "not slow"]
 # A test that takes this long hangs. pytest then prints its stack and fails, before CI is cut off without a word.
 HANGING = ["-o", "faulthandler_timeout=1500", "-o", "faulthandler_exit_on_timeout=true"]

@@ -14,7 +14,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from tests.support import watch
+from tests.support import health, watch
 from tests.support.site import HostError, Site
 
 FILLING = "filled-by-a-test"
@@ -82,6 +82,23 @@ def stopped(site: Site, hosts: Iterable[str], unit: str) -> Iterator[None]:
         yield
     finally:
         insist(site, names, f"sudo systemctl start --no-block {unit}")
+
+
+@contextmanager
+def without_power(site: Site, host: str) -> Iterator[None]:
+    """Have a host switched off."""
+    site.lab.power_cut(host)
+    try:
+        yield
+    finally:
+        site.lab.power_on(host)
+
+
+def hand_over(site: Site, host: str) -> None:
+    """Make a host the PostgreSQL primary."""
+    if site.primary() != host:
+        site.ask(host, f"sudo patronictl -c /etc/freehold/patroni/patroni.yml switchover --candidate {host} --force")
+    health.wait_until_whole(site)
 
 
 @contextmanager

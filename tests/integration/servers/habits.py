@@ -23,10 +23,9 @@ def change(inventory: Path, addresses: list[str]) -> None:
     """Give hosts DNS names and addresses as names, leave optional parts out, and write secrets of all characters."""
     hosts = inventory / "hosts.yml"
     text = re.sub(r"\bnode1\b", "node1.a-long-name-that-the-provider-chose.example.com", hosts.read_text())
-    if len(addresses) > 1:
-        text = re.sub(r"\bnode2\b", addresses[1], text)
-    # With several servers, the names are also those of the log stores.
-    optional = ["autoscaler", "grafana", "jaeger", *(["logs"] if len(addresses) == 1 else [])]
+    text = re.sub(r"\bnode2\b", addresses[1], text)
+    # The names are also those of the log stores, so these stay.
+    optional = ["autoscaler", "grafana", "jaeger"]
     text, count = re.subn(rf"^ +({'|'.join(optional)}): .*\n", "", text, flags=re.MULTILINE)
     assert count == len(optional), text
     hosts.write_text(text)

@@ -1,4 +1,4 @@
-"""Servers without a virtual IP: a DNS record for each, and one certificate of a public authority for all."""
+"""Servers with only public addresses: a DNS record for each, and one certificate of a public authority for all."""
 
 import http.client
 import shlex
@@ -14,7 +14,7 @@ from freehold.lab import Lab
 from freehold.lab.hosts import HostSpec
 from tests.integration.servers.authority import Authority
 from tests.integration.servers.controller import Controller, commands, order_command
-from tests.integration.servers.provider import Provider
+from tests.integration.servers.provider import Profile, Provider
 from tests.support import watch
 
 NAME = "shop.example.com"
@@ -69,8 +69,21 @@ def check_renewal(lab: Lab, addresses: list[str], authority: Authority) -> None:
     assert len({serial(address, authority) for address in addresses}) == 1
 
 
-@pytest.mark.slow("15 minutes", "servers-dns")
-@pytest.mark.parametrize("servers", [3], indirect=True)
+def check_strangers(provider: Provider, servers: list[HostSpec], ipv6: list[str]) -> None:
+    """Show that other customers in the same network reach only SSH and the edge."""
+    provider.lab.up(stranger := HostSpec("stranger", f"{provider.public}.99", image="base"))
+    provider.add_ipv6([stranger])
+    for server, address in zip(servers * 2, [*(one.address for one in servers), *ipv6], strict=True):
+        listed = provider.lab.ssh(server.address, "ss --no-header --listening --numeric --tcp")
+        ports = {line.split()[3].rpartition(":")[2] for line in listed.splitlines()}
+        assert {"2379", "5432"} <= ports
+        attempt = f"timeout 5 bash -c ': </dev/tcp/{address}/'$port 2>/dev/null && echo $port"
+        reached = provider.lab.ssh(stranger.address, f"for port in {' '.join(ports)}; do {attempt} & done; wait")
+        assert set(reached.split()) == {"22", "80", "443"}
+
+
+@pytest.mark.slow("ten minutes", "servers-dns")
+@pytest.mark.parametrize(("provider", "servers"), [(Profile(has_private=False), 3)], indirect=True, ids=["public"])
 def test_each_server_takes_orders_with_a_public_certificate(
     provider: Provider, servers: list[HostSpec], tmp_path: Path
 ) -> None:
@@ -82,7 +95,9 @@ def test_each_server_takes_orders_with_a_public_certificate(
         lab.ssh(address, f"sudo sh -c {shlex.quote(script)}")
 
     controller = Controller(lab, tmp_path)
-    controller.describe(addresses, f"--domain {NAME} --vip dns")
+    # The user comes by IPv6.
+    controller.describe(ipv6 := provider.add_ipv6(servers), f"--domain {NAME} --vip dns")
+    assert controller.addresses() == addresses
     directory = yaml.safe_dump({"haproxy_acme_directory": authority.directory})
     (controller.inventory / "group_vars/all/authority.yml").write_text(directory)
     for command in commands("3. Prepare the controller") + commands("4. Check the servers"):
@@ -102,9 +117,10 @@ def test_each_server_takes_orders_with_a_public_certificate(
     order = order_command(controller.run(install))
     assert "--cacert" not in order
     watch.wait_for(controller.problems)
-    for address in addresses:
+    for address in (*addresses, *(f"[{one}]" for one in ipv6)):
         assert controller.run(f"{order} --resolve {NAME}:443:{address}") == "202"
     assert authority.issued() == 1
     check_renewal(lab, addresses, authority)
     assert authority.issued() == 2
+    check_strangers(provider, servers, ipv6)
     watch.wait_for(controller.problems)

@@ -1,8 +1,8 @@
 """Servers as a cloud rents them out, installed by the words of docs/start/servers.md."""
 
 import json
-import os
 import re
+import shutil
 from collections.abc import Callable
 from pathlib import Path
 
@@ -12,12 +12,20 @@ from freehold.lab import machine
 from freehold.lab.hosts import HostSpec
 from tests import ROOT
 from tests.integration.servers import habits
-from tests.integration.servers.controller import Controller, commands, order_command
-from tests.integration.servers.provider import Provider
+from tests.integration.servers.controller import Controller, commands
+from tests.integration.servers.provider import Profile, Provider
 from tests.support import watch
 
-# How many servers the slow test has.
-MANY = int(os.environ.get("FREEHOLD_SERVERS", "3"))
+# One address next to the public one, like DigitalOcean's anchor address, and one on an interface of its own.
+DEAD_ENDS = Profile(
+    boot="""
+        ip address add {spare}.{number}/25 dev eth0
+        ip link add eth2 up type veth peer name nowhere
+        ip link set nowhere up
+        ip address add {spare}.$((128 + {number}))/25 dev eth2
+    """,
+    dropped=("arp daddr ip {spare}.0/24", "ip daddr {spare}.0/24"),
+)
 SETTLED = re.compile(r"changed=0 +unreachable=0 +failed=0")
 # The checks of `status --go-live` that an inventory with the shop, without a domain and without alerts fails.
 LEFT_TO_DO = {"certificate", "backups", "protected backups", "alert receivers", "dead man's switch", "sample shop"}
@@ -45,56 +53,45 @@ def failed_checks(run: Callable[[str], str]) -> set[str]:
     return {check["name"] for check in checks if check["problem"]}
 
 
-@pytest.mark.parametrize(
-    ("servers", "with_habits", "goes_on"),
-    [
-        pytest.param(
-            1, True, False, id="one server, with habits", marks=pytest.mark.slow("7 minutes", "servers-habits")
-        ),
-        pytest.param(1, False, True, id="one server", marks=pytest.mark.slow("7 minutes", "servers")),
-        pytest.param(MANY, False, True, id="several servers", marks=pytest.mark.slow("15 minutes", "servers")),
-        pytest.param(
-            MANY, True, True, id="several servers, with habits", marks=pytest.mark.slow("15 minutes", "servers-habits")
-        ),
-    ],
-    indirect=["servers"],
-)
+@pytest.mark.slow("fifteen minutes", "servers")
+@pytest.mark.parametrize(("provider", "servers"), [(DEAD_ENDS, 3)], indirect=True, ids=["with habits"])
 def test_the_page_leads_to_a_system_that_takes_orders(
-    provider: Provider, servers: list[HostSpec], with_habits: bool, goes_on: bool, tmp_path: Path
+    provider: Provider, servers: list[HostSpec], tmp_path: Path
 ) -> None:
-    """In a fresh clone, command by command. `make up` ends with orders.
+    """In a fresh clone, command by command, by a user with habits of their own.
 
-    If the test goes on, a second run changes nothing, a backup works, and the status shows no problem. After a reboot
-    of all servers, the platform takes orders without the controller's help, and `make up` still changes nothing.
+    After a reboot of all servers, the platform takes orders without the controller's help, and `freehold up` changes
+    nothing.
     """
-    lab, addresses = provider.lab, [server.address for server in servers]
-    controller = Controller(lab, tmp_path, habits.FOLDER if with_habits else "freehold")
+    addresses, controller = [server.address for server in servers], Controller(provider.lab, tmp_path, habits.FOLDER)
     run = controller.run
+    for address in addresses:
+        assert provider.lab.ssh(address, "ip -4 -oneline address").count(f" {provider.spare}.") == 2
+    # A free virtual IP would give the right network away.
+    (claim := tmp_path / "claim").write_text("#!/bin/sh\n")
+    controller.environment["CLAIM_TOKEN"] = "none"  # noqa: S105
+    controller.describe(addresses, f"--domain none --vip {provider.public}.30 --claim {claim}")
+    assert controller.addresses() == [one.replace(provider.public, provider.private) for one in addresses]
+    shutil.rmtree(controller.inventory)
     controller.describe(addresses, f"--domain none --vip {provider.private}.30")
-    if with_habits:
-        habits.change(controller.inventory, addresses)
-        run(".venv/bin/ansible-vault encrypt inventories/production/group_vars/all/vault.yml")
-        controller.environment |= habits.PROFILE
-    for heading in ("3. Prepare the controller", "4. Check the servers", "5. Install"):
-        if "Check" in heading and len(addresses) > 1 and not with_habits:
-            check_refusals(provider, run)
-        for command in commands(heading):
-            printed = run(command)
-        # The first of these steps has downloaded everything.
-        controller.environment |= habits.PROXY if with_habits else {}
-    assert "202" in run(order_command(printed))
-    if goes_on:
-        again = run("LC_ALL=C.UTF-8 .venv/bin/ansible-playbook ansible/site.yml")
-        assert len(SETTLED.findall(again)) == len(addresses), again[-3000:]
-        assert "platform (buckets) is done" in run("freehold backup")
-        watch.wait_for(controller.problems)
-        assert "reboot" in failed_checks(run)
-        provider.reboot(servers)
-        order = order_command(printed)
-        watch.wait_for(lambda: [] if (status := run(f"({order}) 2>&1 || true")) == "202" else [status])
-        watch.wait_for(controller.problems)
-        assert "202" in run(order_command(run("freehold up")))
-        assert len(SETTLED.findall((controller.clone / ".state/production/log/site.log").read_text())) == len(servers)
-        assert "test (buckets) is done" in run("freehold backup --test")
-        # Alerts about the reboot may still fire.
-        assert failed_checks(run) - {"health"} == LEFT_TO_DO | ({"zones"} if len(servers) == 1 else set())
+    for command in commands("3. Prepare the controller"):
+        run(command)
+    check_refusals(provider, run)
+    habits.change(controller.inventory, addresses)
+    run(".venv/bin/ansible-vault encrypt inventories/production/group_vars/all/vault.yml")
+    controller.environment |= habits.PROFILE | habits.PROXY
+    for command in commands("4. Check the servers"):
+        run(command)
+    order = controller.install()
+    assert run(order) == "202"
+    assert "platform (buckets) is done" in run("freehold backup")
+    watch.wait_for(controller.problems)
+    assert "reboot" in failed_checks(run)
+    provider.reboot(servers)
+    watch.wait_for(lambda: [] if (status := run(f"({order}) 2>&1 || true")) == "202" else [status])
+    watch.wait_for(controller.problems)
+    assert run(controller.install()) == "202"
+    assert len(SETTLED.findall((controller.clone / ".state/production/log/site.log").read_text())) == len(servers)
+    assert "test (buckets) is done" in run("freehold backup --test")
+    # Alerts about the reboot may still fire.
+    assert failed_checks(run) - {"health"} == LEFT_TO_DO

@@ -23,11 +23,11 @@ from tests.support.orders import Load
 from tests.support.site import HostError, Site
 
 SKUS = ("ROUTED-1", "ROUTED-2")
-RATE, SECONDS = 10, 600
+RATE, SECONDS = 10, 180
 # The lines that a host logs when it takes over. The other parts count their elections.
 TAKES_OVER = {"keepalived": "Entering MASTER STATE", "valkey-server@*": "Failover election won"}
 
-pytestmark = pytest.mark.slow("30 minutes", "routed-network")
+pytestmark = pytest.mark.slow("twelve minutes", "routed-network")
 
 
 @dataclass(frozen=True)

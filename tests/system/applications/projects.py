@@ -17,7 +17,6 @@ from freehold.compose import record
 from freehold.sample.token import trust
 from freehold.state import converged
 from tests.support.commands import freehold
-from tests.support.needs import converge
 from tests.support.site import Site
 from tests.system.applications import images
 
@@ -116,7 +115,7 @@ class Project:
 
 @contextmanager
 def removed_afterwards(site: Site, *names: str) -> Iterator[None]:
-    """Remove these projects in one converge, unless FREEHOLD_KEEP is set. Their data stays, as for any service."""
+    """Take these projects out of the inventory, unless FREEHOLD_KEEP is set. The next converge stops them."""
     try:
         yield
     finally:
@@ -128,4 +127,3 @@ def removed_afterwards(site: Site, *names: str) -> Iterator[None]:
                     pass
             if record.owners(file).keys() <= set(names):
                 file.unlink()
-            converge()

@@ -14,7 +14,7 @@ from itertools import pairwise
 import httpx
 import pytest
 
-from tests.support import hangs, health, watch
+from tests.support import health, watch
 from tests.support.site import Site
 from tests.system.applications.projects import FIRST, SECOND, Project, removed_afterwards
 from tests.system.applications.users import USERS, Django
@@ -133,23 +133,6 @@ def test_it_works_after_a_power_cut(
     print(f"{name} worked {power_cut[name].result():.0f} s after the cut")
     application.use(SECONDS)  # with the host back
     assert set(Counter(key for key, _ in application.project.replicas()).values()) == {1}
-
-
-def test_django_s_worker_leaves_a_host_that_is_cut_off(site: Site, applications: dict[str, Application]) -> None:
-    """Such a worker cannot store signs of life, so the test asks the hosts."""
-    django = running(applications, "django")
-
-    def hosts() -> list[str]:
-        return [host for key, host in django.project.replicas() if key == "celeryworker"]
-
-    (lonely,) = hosts()
-    others = [host for host in site.addresses if host != lonely]
-    with hangs.link(site, lonely, *others):
-        watch.wait_for(lambda: [] if set(hosts()) - {lonely} else ["no other host has started it"], SECONDS, pause=1)
-        assert lonely not in hosts()
-    health.wait_until_whole(site)
-    django.use(SECONDS)
-    assert len(hosts()) == 1
 
 
 @pytest.mark.parametrize("role", ["worker", "beat"])

@@ -4,28 +4,19 @@ import json
 import os
 import subprocess
 import sys
-from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from freehold.deploy import key_list, key_secret
+from freehold.deploy import key_secret
 from tests import ROOT
-from tests.support import deploys, edge, watch
+from tests.support import edge, watch
 from tests.support.commands import freehold
-from tests.support.site import Site
-from tests.system.applications.projects import DEPLOY_SECONDS, FIRST, Project, removed_afterwards
+from tests.support.needs import converge
+from tests.system.applications.projects import DEPLOY_SECONDS, FIRST, Project
 from tests.system.applications.test_releases import answers, asked, playbooks, run
 
 pytestmark = pytest.mark.slow("eight minutes", "releases")
-
-
-@pytest.fixture(scope="module")
-def hello(site: Site) -> Iterator[Project]:
-    with removed_afterwards(site, "hello"):
-        run(*(project := Project(site, "hello")).prepare(FIRST))
-        yield project
-        key_list.file_of(site.inventory).unlink(missing_ok=True)
 
 
 @pytest.fixture(scope="module")
@@ -50,9 +41,7 @@ def test_a_job_releases_and_a_converge_keeps_its_image(hello: Project, secret: s
     hello.prepare("from-ci")
     assert "Only " not in release(hello, secret), "each registry must take the image"
     assert json.loads(freehold("history", "hello-web", "--json"))["hello-web"]["changes"][-1]["by"] == "key:hello"
-    recap, _, printed = deploys.converge()
-    assert recap
-    assert {host: one.changed + one.failed for host, one in recap.items()} == dict.fromkeys(recap, 0), printed
+    assert converge() == set()
     assert answers(hello) == {"from-ci"}
 
 

@@ -20,7 +20,7 @@ from tests.support import watch
 from tests.support.site import Site
 from tests.system.applications.projects import FIRST, SECOND, Project, removed_afterwards
 
-pytestmark = pytest.mark.slow("fifteen minutes", "applications")
+pytestmark = pytest.mark.slow("fifteen minutes", "habits")
 
 WWW_DATA = 33
 

@@ -15,10 +15,11 @@ import pytest
 from freehold.compose import record
 from freehold.inventory.vault import Vault
 from tests import ROOT
-from tests.support import deploys, health, watch
+from tests.support import health, watch
 from tests.support.commands import line
+from tests.support.needs import converge
 from tests.support.site import Site
-from tests.system.applications.projects import DEPLOY_SECONDS, FIRST, Project, removed_afterwards
+from tests.system.applications.projects import DEPLOY_SECONDS, FIRST, Project
 
 pytestmark = pytest.mark.slow("half an hour", "releases")
 
@@ -93,13 +94,6 @@ def asked(project: Project, *paths: str) -> Iterator[Counter[str]]:
         one.result()
 
 
-@pytest.fixture(scope="module")
-def hello(site: Site) -> Iterator[Project]:
-    with removed_afterwards(site, "hello", "other"):
-        run(*(project := Project(site, "hello")).prepare(FIRST))
-        yield project
-
-
 def test_a_changed_line_needs_no_playbook_and_fails_no_request(hello: Project) -> None:
     others, since = containers(hello.site, "orders"), int(time.time())
     with asked(hello, "/", "/pool") as seen:
@@ -145,9 +139,7 @@ def test_a_route_and_a_need_run_only_their_roles_and_a_converge_then_changes_not
         assert roles(hello.site) == expected
     with hello.browser() as client:
         assert client.get("/more").text == "second none"
-    recap, _, printed = deploys.converge()
-    assert {host: one.changed + one.failed for host, one in recap.items()} == dict.fromkeys(recap, 0), printed
-    assert recap
+    assert converge() == set()
     run(*with_token(hello, "second", "next"))
 
 
@@ -213,12 +205,11 @@ def test_a_failed_first_deploy_leaves_no_entry(hello: Project) -> None:
     assert set(hello.site.ask_all(hello.site.groups["app"], ask).values()) == {"1\n"}
 
 
-def test_a_job_waits_until_a_service_is_healthy_also_after_a_failed_first_deploy(site: Site) -> None:
-    with removed_afterwards(site, "awaited"):
-        project = Project(site, "awaited")
-        assert "the job fails" in run(*project.prepare("fails"), status=1)
-        run(*project.prepare(FIRST))
-        assert [key for key, _ in project.replicas()] == ["store"]
+def test_a_job_waits_until_a_service_is_healthy_also_after_a_failed_first_deploy(hello: Project) -> None:
+    project = Project(hello.site, "awaited")
+    assert "the job fails" in run(*project.prepare("fails"), status=1)
+    run(*project.prepare(FIRST))
+    assert [key for key, _ in project.replicas()] == ["store"]
 
 
 def test_two_deploys_run_at_once(hello: Project) -> None:

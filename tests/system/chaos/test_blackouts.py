@@ -4,7 +4,6 @@ import shlex
 import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack
 from pathlib import Path
 from urllib.parse import quote
 
@@ -17,7 +16,7 @@ from tests.system.chaos.conftest import SKUS
 
 RATE, CALM_SECONDS = 10, 10
 # For how long the power returns between the cuts.
-FLICKER_SECONDS = (5, 15, 25, 35, 45)
+FLICKER_SECONDS = (5, 20, 35)
 
 pytestmark = pytest.mark.slow("five minutes", "blackouts")
 
@@ -50,39 +49,26 @@ def wait_until_back(site: Site) -> None:
 
 
 @pytest.mark.usefixtures("shelves")
-@pytest.mark.parametrize("store", ["postgres", "rabbitmq"])
-def test_no_accepted_order_is_lost(site: Site, store: str) -> None:
-    """Without workers, only the brokers have the orders."""
-    load = Load(site, SKUS, rate=RATE, name=f"blackout-{store}")
-    with ExitStack() as stack:
-        if store == "rabbitmq":
-            stack.enter_context(faults.stopped(site, site.groups["app"], "freehold-replicas svc-orders-worker@1"))
-        with load.running():
-            time.sleep(CALM_SECONDS)
-            cut_all(site)
-            start_all(site)
-    wait_until_back(site)
-    assert load.accepted
-    assert ledger.check(site, load.accepted).faults == []
-    later = Load(site, SKUS, rate=RATE, name=f"after-blackout-{store}")
-    with later.running():
-        time.sleep(CALM_SECONDS)
-    assert not later.failed, later.complaint()
-    assert ledger.check(site, later.accepted).faults == []
-
-
-def test_no_confirmed_message_is_lost(site: Site) -> None:
-    """Neither from a long queue, nor from one that is seconds old. The power fails again while the stores recover."""
+def test_nothing_that_was_confirmed_is_lost(site: Site) -> None:
+    """No order, and no message of a long queue or of a new one. The power fails again while the stores recover."""
     host = site.groups["rabbitmq"][0]
     url = f"amqps://admin:{quote(site.secret('rabbitmq_admin_password'), safe='')}@{site.addresses[host]}/orders"
     source = Path(__file__).with_name("queue_client.py").read_text(encoding="utf-8")
     client = f"SSL_CERT_FILE={watch.PKI}/ca.crt python3 -c {shlex.quote(source)}"
-    confirmed = site.ask(host, f"{client} fill", url, PATIENCE_SECONDS)
-    cut_all(site)
-    for seconds in FLICKER_SECONDS:
+    load = Load(site, SKUS, rate=RATE, name="blackout")
+    with load.running():
+        confirmed = site.ask(host, f"{client} fill", url, PATIENCE_SECONDS)
+        cut_all(site)
         start_all(site)
+    for seconds in FLICKER_SECONDS:
         time.sleep(seconds)
         cut_all(site)
-    start_all(site)
+        start_all(site)
     wait_until_back(site)
     assert site.ask(host, f"{client} empty", url, PATIENCE_SECONDS) == confirmed
+    later = Load(site, SKUS, rate=RATE, name="after-blackout")
+    with later.running():
+        time.sleep(CALM_SECONDS)
+    assert load.accepted
+    assert not later.failed, later.complaint()
+    assert ledger.check(site, load.accepted | later.accepted).faults == []

@@ -19,12 +19,10 @@ def takeovers(site: Site, host: str) -> int:
 
 
 @pytest.mark.usefixtures("shelves")
-@pytest.mark.parametrize("is_holder", [True, False], ids=["holder", "standby"])
-def test_users_stay_with_the_majority(site: Site, is_holder: bool) -> None:
-    """The host gives the virtual IP up, and takes it neither during the cut nor when it returns."""
+def test_users_stay_with_the_majority(site: Site) -> None:
+    """The host, which also has the primary, gives the virtual IP up and does not take it when it returns."""
     health.wait_until_whole(site)
-    holder = site.vip_holder()
-    host = holder if is_holder else min(set(site.groups["edge"]) - {holder})
+    faults.hand_over(site, host := site.vip_holder())
     others, before = sorted(set(site.addresses) - {host}), takeovers(site, host)
     load = Load(site, SKUS, rate=RATE, name=f"cut-off-{host}")
     with load.running():

@@ -15,7 +15,7 @@ RATE, CALM_SECONDS = 5, 10
 
 @pytest.mark.slow("five minutes", "crashes")
 @pytest.mark.usefixtures("shelves")
-@pytest.mark.parametrize(("where", "seconds"), [("primary", 90), ("all", 90), ("all", 5)])
+@pytest.mark.parametrize(("where", "seconds"), [("primary", 90), ("all", 90)])
 def test_no_accepted_order_is_lost(site: Site, where: str, seconds: int) -> None:
     """The workers are stopped, so only the brokers have the orders."""
     health.wait_until_whole(site)

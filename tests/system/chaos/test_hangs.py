@@ -21,7 +21,7 @@ FAULTS: dict[str, Callable[[Site, str], AbstractContextManager[None]]] = {
     "pgbouncer": lambda site, host: hangs.program(site, host, "pgbouncer"),
     "disk": hangs.disk,
     "patroni": lambda site, host: hangs.program(site, host, "patroni", "main"),
-    "cable": hangs.cable,
+    # Its network goes first. test_cut_off.py has that alone.
     "suspended": hangs.suspended,
     # A host that cannot hear the holder of the virtual IP would take it too. VipHeldTwice reports that.
     "one-link": lambda site, _: hangs.link(site, *sorted(set(site.groups["data"]) - {site.vip_holder()})),

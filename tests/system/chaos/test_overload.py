@@ -24,7 +24,7 @@ def busy(programs: int) -> str:
     )
 
 
-@pytest.mark.slow("two to six minutes", "overload")
+@pytest.mark.slow("two to six minutes", "hangs")
 @pytest.mark.usefixtures("shelves")
 def test_slow_hosts_fail_no_order(site: Site) -> None:
     for programs in BUSY_PROGRAMS:

@@ -1,7 +1,11 @@
 """One host loses its power or network at a bad moment, and must come back without help."""
 
 import json
+import shutil
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
 
 import pytest
 
@@ -25,10 +29,9 @@ LOCAL_WRITES = r"SELECT FROM pg_logical_emit_message(false, 'test', '', true) \w
 pytestmark = pytest.mark.slow("three minutes", "blackouts")
 
 
-@pytest.mark.parametrize("is_saved", [True, False])
-def test_replicas_start_after_a_power_cut_that_follows_a_pull(site: Site, is_saved: bool) -> None:
-    """The image is either on the disk, or removed and pulled again."""
-    host = site.groups["app"][-1]
+@contextmanager
+def new_image(site: Site, host: str, *, is_saved: bool) -> Iterator[None]:
+    """Check that an image that has just been pulled is either on the disk, or removed and pulled again."""
     image = site.ask(host, "sudo podman inspect --format '{{.ImageName}}' orders-api-1").strip()
     compare = f"sudo cmp {LAYERS} /var/lib/containers/saved-layers.json 2>&1 || true"
     with faults.stopped(site, [host], REPLICAS if is_saved else f"{REPLICAS} freehold-save-images.path"):
@@ -38,12 +41,70 @@ def test_replicas_start_after_a_power_cut_that_follows_a_pull(site: Site, is_sav
             watch.wait_for(lambda: site.ask(host, compare).splitlines(), pause=0.2)
         # Another program's fsync saves the names of all new files, but not their contents.
         site.ask(host, "sudo sync /var/lib/containers")
-        site.lab.power_cut(host)
-        site.lab.power_on(host)
+        yield
     health.wait_until_whole(site)
     repair = site.ask(host, "sudo journalctl --unit=freehold-repair-images --invocation=0 --output=cat")
     assert ("Deleted damaged image" in repair) != is_saved
     site.ask(host, "sudo podman system check --quick", seconds=PATIENCE_SECONDS)
+
+
+@contextmanager
+def closed_volume(site: Site, host: str) -> Iterator[None]:
+    """Check that it stays closed. Otherwise its services would start on two hosts."""
+    home, file = "/var/lib/freehold-volumes/cut", "/etc/freehold/volumes/cut.json"
+    settings = json.dumps({"services": ["cut"], "storage": "", "bucket": "", "key": ""})
+    site.ask(host, f"sudo mkdir -p {home}/open $(dirname {file}) && sudo tee {file}", settings)
+    try:
+        site.ask(host, f"sudo sync --file-system {home} && sudo {PROGRAM} close cut")
+        yield
+        assert site.ask(host, f"sudo ls {home} --ignore=lock") == "closed\n"
+    finally:
+        site.ask(host, f"sudo rm -r {home} {file}")
+
+
+@contextmanager
+def unpacked_again(site: Site, host: str, folder: Path) -> Iterator[None]:
+    """Check that a run does not take the first files of Grafana for all, and saves what it unpacks.
+
+    The archives have the layout of the vendor's, which the tests cannot download.
+    """
+    home, plugin = "/var/lib/unpacking", "victoriametrics-logs-datasource"
+    files = (
+        "grafana/bin/grafana",
+        "grafana/conf/defaults.ini",
+        f"plugins/{plugin}/plugin.json",
+        f"plugins/{plugin}/a.js",
+    )
+    for name in files:
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text("whole\n", "ascii")
+    variables = {
+        "__grafana_source": shutil.make_archive(str(folder / "program"), "gztar", folder, "grafana"),
+        "__grafana_logs_source": shutil.make_archive(str(folder / "plugin"), "zip", folder / "plugins", plugin),
+        "__grafana_home": f"{home}/grafana",
+        "__grafana_plugins": f"{home}/plugins",
+    }
+    try:
+        for name in files[::2]:
+            site.ask(host, f"sudo install -D /dev/null {home}/{name}")
+        watch.configure("grafana", host, tasks_from="install", **variables)
+        yield
+        assert site.ask(host, f"cd {home} && sudo cat {' '.join(files)}").split() == ["whole"] * len(files)
+    finally:
+        site.ask(host, f"sudo rm -r {home}")
+
+
+def test_files_that_were_saved_stay(site: Site, tmp_path: Path) -> None:
+    host = site.groups["app"][-1]
+    with new_image(site, host, is_saved=True), unpacked_again(site, host, tmp_path), closed_volume(site, host):
+        site.lab.power_cut(host)
+        site.lab.power_on(host)
+
+
+def test_an_image_that_was_not_saved_is_pulled_again(site: Site) -> None:
+    with new_image(site, host := site.groups["app"][-1], is_saved=False):
+        site.lab.power_cut(host)
+        site.lab.power_on(host)
 
 
 def test_valkey_starts_with_zeros_in_place_of_its_last_writes(site: Site) -> None:
@@ -54,21 +115,6 @@ def test_valkey_starts_with_zeros_in_place_of_its_last_writes(site: Site) -> Non
     site.ask(host, f"sudo sh -c '{signal}=STOP; truncate --size=+100000 {log}; {signal}=KILL'")
     health.wait_until_whole(site)
     assert "Removed 100000 zero bytes" in site.ask(host, f"sudo journalctl --unit={unit} --invocation=0")
-
-
-def test_a_closed_volume_stays_closed(site: Site) -> None:
-    """Otherwise its services would start on two hosts."""
-    host, home, file = site.groups["app"][-1], "/var/lib/freehold-volumes/cut", "/etc/freehold/volumes/cut.json"
-    settings = json.dumps({"services": ["cut"], "storage": "", "bucket": "", "key": ""})
-    site.ask(host, f"sudo mkdir -p {home}/open $(dirname {file}) && sudo tee {file}", settings)
-    try:
-        site.ask(host, f"sudo sync --file-system {home} && sudo {PROGRAM} close cut")
-        site.lab.power_cut(host)
-        site.lab.power_on(host)
-        health.wait_until_whole(site)
-        assert site.ask(host, f"sudo ls {home} --ignore=lock") == "closed\n"
-    finally:
-        site.ask(host, f"sudo rm -r {home} {file}")
 
 
 def leader(site: Site, asked: str) -> str:

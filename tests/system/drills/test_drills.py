@@ -3,7 +3,7 @@
 import json
 import time
 import uuid
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from datetime import UTC, datetime
 from http import HTTPStatus
 from itertools import groupby
@@ -19,6 +19,7 @@ from freehold.state import controller_state
 from tests.support import (
     buckets,
     deploys,
+    faults,
     health,
     images,
     keycloak,
@@ -32,6 +33,7 @@ from tests.support import (
 from tests.support.commands import freehold
 from tests.support.site import Site
 from tests.system.drills.conftest import SKUS, Drill
+from tests.system.services import application, declared, test_encryption
 
 LONG_SECONDS = 2400
 SCRAPE_SECONDS = 30
@@ -72,11 +74,20 @@ def works(site: Site) -> None:
     freehold("status")
 
 
-def hand_over(site: Site, host: str) -> None:
-    """Make a host the PostgreSQL primary."""
-    if site.primary() != host:
-        site.ask(host, f"sudo patronictl -c /etc/freehold/patroni/patroni.yml switchover --candidate {host} --force")
-    health.wait_until_whole(site)
+@pytest.fixture(scope="module")
+def _application(site: Site, tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
+    with declared.opened(site, tmp_path_factory.mktemp("application")) as added:
+        application.declare(added)
+        added.apply()
+        yield
+
+
+@pytest.fixture
+def every_need(site: Site, _application: None) -> Iterator[None]:
+    """Run an application that has every need, and use them all after the drill."""
+    yield
+    application.uses_its_needs(site)
+    application.keeps_its_logins(site, site.groups["app"])
 
 
 @pytest.mark.slow("a minute", "drills")
@@ -85,7 +96,7 @@ def test_switchover(site: Site, drill: Drill) -> None:
     primary = site.primary()
     candidate = next(host for host in site.groups["data"] if host != primary)
     with drill("switchover"):
-        hand_over(site, candidate)
+        faults.hand_over(site, candidate)
     assert site.primary() == candidate
 
 
@@ -112,7 +123,7 @@ def test_restart(site: Site, drill: Drill) -> None:
     assert site.ask_all(site.addresses, ACTIVE) == active
 
 
-@pytest.mark.slow("ten minutes", "drills-hosts")
+@pytest.mark.slow("ten minutes", "drills")
 def test_update(site: Site, drill: Drill) -> None:
     """Every host gets new packages of its stores and proxies, and reboots. The leaders come last."""
     hosts, names = site.groups["data"], [name for group in PACKAGES.values() for name in group]
@@ -120,7 +131,7 @@ def test_update(site: Site, drill: Drill) -> None:
     before = {host: packages.versions(site, host, names) for host in hosts}
     # The order of the inventory would update this host first.
     primary = hosts[0]
-    hand_over(site, primary)
+    faults.hand_over(site, primary)
     leaders = list(dict.fromkeys([site.vip_holder(), primary]))
     with packages.published(site, hosts, names), drill("update"):
         printed = freehold("update", "--reboot", seconds=LONG_SECONDS)
@@ -133,7 +144,7 @@ def test_update(site: Site, drill: Drill) -> None:
     works(site)
 
 
-@pytest.mark.slow("ten minutes", "drills-hosts")
+@pytest.mark.slow("ten minutes", "drills")
 def test_replace_host(site: Site, drill: Drill) -> None:
     """The host of the PostgreSQL primary is drained, and an empty one takes its place."""
     host, mark = site.primary(), "/var/lib/postgresql/old-disk"
@@ -148,6 +159,7 @@ def test_replace_host(site: Site, drill: Drill) -> None:
 
 
 @pytest.mark.slow("ten minutes", "rotation")
+@pytest.mark.usefixtures("every_need")
 def test_certificates(site: Site, drill: Drill) -> None:
     """All certificates expire, and the hosts renew them without the controller."""
     seconds = 240
@@ -173,6 +185,7 @@ def test_certificates(site: Site, drill: Drill) -> None:
 
 
 @pytest.mark.slow("twenty minutes", "rotation")
+@pytest.mark.usefixtures("every_need")
 def test_replace_ca(site: Site, drill: Drill) -> None:
     """A new certificate authority replaces the previous one."""
     previous = site.authority.read_text(encoding="ascii")
@@ -188,7 +201,8 @@ def test_replace_ca(site: Site, drill: Drill) -> None:
     works(site)
 
 
-@pytest.mark.slow("half an hour", "secrets")
+@pytest.mark.slow("half an hour", "rotation")
+@pytest.mark.usefixtures("every_need")
 def test_secrets(site: Site, drill: Drill) -> None:
     """All passwords and keys are replaced, while people log in."""
     freehold("backup", seconds=LONG_SECONDS)
@@ -202,7 +216,11 @@ def test_secrets(site: Site, drill: Drill) -> None:
         own = {"Origin": site.url, "If-None-Match": "*", "Idempotency-Key": uuid.uuid4().hex}
         browser.put("/v1/me/profile", json=profile, headers=own).raise_for_status()
         placed = browser.post("/v1/orders", json={"lines": [{"sku": SKUS[0], "quantity": 1}]}, headers=own)
-        with people.logging_in(site, user, in_use=browser) as answers, buckets.trying_keys(site) as accepted_keys:
+        with (
+            people.logging_in(site, user, in_use=browser) as answers,
+            buckets.trying_keys(site) as accepted_keys,
+            test_encryption.rotating(site),
+        ):
             freehold("secrets", "rotate", seconds=2 * LONG_SECONDS)
         assert browser.get("/v1/me").status_code == HTTPStatus.UNAUTHORIZED, "sessions from before must end"
         assert people.log_in(browser, user)

@@ -2,20 +2,17 @@
 
 import time
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack
 
 import pytest
 import yaml
 
 from freehold.connect import playbooks
-from tests.support import health, people, watch
-from tests.support.commands import freehold
+from tests.support import faults, health, people, watch
 from tests.support.site import Site
-from tests.system.drills.test_drills import LONG_SECONDS, hand_over
+from tests.system.drills.test_drills import LONG_SECONDS
 
-pytestmark = pytest.mark.slow("three minutes", "drills")
+pytestmark = pytest.mark.slow("a minute", "drills")
 
-BROWSERS = 3
 HELD_SECONDS = 20
 MARK = "/run/test-switchover"
 # After a reload, the connection stays in a process of the host proxy that checks no server.
@@ -48,31 +45,10 @@ def test_no_connection_for_writes_stays_with_the_previous_primary(site: Site) ->
         found = pool.submit(site.ask, host, "sudo python3 -", program, LONG_SECONDS)
         try:
             watch.wait_for(lambda: site.ask(host, f"test -e {MARK} || echo not connected").splitlines())
-            hand_over(site, host)
+            faults.hand_over(site, host)
         finally:
             site.ask(host, f"sudo rm -f {MARK}")
         assert found.result() == "closed\n"
-
-
-def test_no_login_fails_while_the_host_of_the_primary_is_drained(site: Site) -> None:
-    health.wait_until_whole(site)
-    primary, subjects = site.primary(), {}
-    for user in (people.new_user() for _ in range(BROWSERS)):
-        with people.browser(site) as client:
-            subjects[user] = people.sign_up(client, user)
-    assert all(subjects.values())
-    for host in site.groups["identity"]:
-        site.ask(host, "sudo systemctl reload host-proxy")
-    try:
-        with ExitStack() as stack:
-            logins = {user: stack.enter_context(people.logging_in(site, user, pause=1)) for user in subjects}
-            freehold("drain", primary, seconds=LONG_SECONDS)
-    finally:
-        freehold("resume", seconds=LONG_SECONDS)
-    answers = [answer for some in logins.values() for answer in some]
-    print(f"{answers.count('')} of {len(answers)} logins failed")
-    assert site.primary() != primary
-    assert {user: set(some) for user, some in logins.items()} == {user: {one} for user, one in subjects.items()}
 
 
 def test_held_logins_pass_if_the_controller_does_not_come_back(site: Site) -> None:

@@ -19,7 +19,7 @@ from tests.system.edge import router as routers
 from tests.system.edge.conftest import ANNOUNCED, ROUTER, ZONE
 from tests.system.edge.router import Router
 
-pytestmark = [pytest.mark.slow("ten minutes", "edge-network"), pytest.mark.usefixtures("variables")]
+pytestmark = [pytest.mark.slow("ten minutes", "edge"), pytest.mark.usefixtures("variables")]
 
 DNS_SECONDS, BGP_SECONDS = 5, 1
 

@@ -14,11 +14,12 @@ import psycopg
 import pytest
 
 from freehold.lab.machine import run
-from tests.support import needs, watch
+from tests.support import watch
+from tests.support.commands import freehold
 from tests.support.site import Site
 from tests.system.edge.conftest import PARTNER, STORES
 
-pytestmark = [pytest.mark.slow("four minutes", "edge-network"), pytest.mark.usefixtures("variables")]
+pytestmark = [pytest.mark.slow("four minutes", "edge"), pytest.mark.usefixtures("variables")]
 
 LINES, SEALED, IDLE_SECONDS = 7777, 7778, 5
 
@@ -100,10 +101,8 @@ def test_the_stores_answer_only_an_allowed_address(site: Site, stranger: Callabl
 
 def test_no_new_connection_fails_while_the_replicas_are_replaced(site: Site) -> None:
     seen: list[str] = []
-    for host in site.groups["app"]:
-        site.ask(host, "sudo touch /etc/containers/systemd/freehold/svc-lines@.container")
     with ThreadPoolExecutor(1) as pool:
-        replacing = pool.submit(needs.converge)
+        replacing = pool.submit(freehold, "restart", "lines")
         while not replacing.done():
             with connect(site) as connection:
                 seen.append(say(connection, "a")[1])

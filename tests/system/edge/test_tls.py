@@ -10,7 +10,7 @@ import pytest
 from tests import ROOT
 from tests.support.site import Site
 
-pytestmark = [pytest.mark.slow("three minutes", "edge-network"), pytest.mark.usefixtures("variables")]
+pytestmark = [pytest.mark.slow("three minutes", "edge"), pytest.mark.usefixtures("variables")]
 
 AUTHORITY = "/etc/freehold/pki/ca.crt"
 

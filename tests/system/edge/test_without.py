@@ -14,7 +14,7 @@ from tests.support.site import Site
 from tests.system.edge.conftest import ANNOUNCED
 from tests.system.edge.test_cost import PARTS
 
-pytestmark = pytest.mark.slow("five minutes", "edge-network")
+pytestmark = pytest.mark.slow("five minutes", "edge")
 
 INSPECTED = "/v1/products?q=no+such+thing"
 BODY = b"{%b}" % (b" " * 30000)

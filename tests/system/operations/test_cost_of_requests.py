@@ -57,7 +57,7 @@ def test_the_generator_begins_tls_with_x25519() -> None:
     assert bytes.fromhex("0033 0026 0024 001d 0020") in hello
 
 
-@pytest.mark.slow("two minutes", "overload")
+@pytest.mark.slow("two minutes", "hangs")
 def test_a_request_costs_no_more_than_it_used_to(site: Site, empty_ms: Callable[[int], float]) -> None:
     """The cost depends on the rate, so the rate is the same on every machine."""
     rate, ratios = bench.LOW_RATE, []

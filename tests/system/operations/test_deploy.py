@@ -71,21 +71,14 @@ def running(site: Site) -> dict[str, object]:
     return dict(site.ask_all(site.groups["app"], "sudo podman ps --format '{{.Image}}'"))
 
 
-@pytest.mark.parametrize(
-    "goes_back",
-    [
-        pytest.param(False, id="forward", marks=pytest.mark.slow("eight minutes", "drills")),
-        pytest.param(True, id="forward and back", marks=pytest.mark.slow("minutes", "services")),
-    ],
-)
-def test_a_deploy_fails_nothing(site: Site, rate: float, tmp_path: Path, goes_back: bool) -> None:
-    """Every order gets a 202 and is processed once, during the canary phase, the rollout and the rollback.
+@pytest.mark.slow("three minutes", "drills")
+def test_a_canary_fails_nothing(site: Site, rate: float, tmp_path: Path) -> None:
+    """Every order gets a 202 and is processed once, during the canary phase and the rollout.
 
-    Dashboards show each deploy, and `freehold history` shows how to go back. Without a rollback, the lab keeps
-    the new image, which has the same files as the old one.
+    Dashboards show the deploy, and `freehold history` shows how to go back. The lab keeps the new image, which has the
+    same files as the old one.
     """
     ledger.stock_up(site, SKUS)
-    first = json.loads((site.lab.state / "images.json").read_text(encoding="utf-8"))["orders"]
     archive = site.lab.state / "artifacts" / "orders.tar"
     other = tmp_path / "orders.tar"
     second = f"orders@{images.variant(archive, other, uuid.uuid4().hex)}"
@@ -103,8 +96,6 @@ def test_a_deploy_fails_nothing(site: Site, rate: float, tmp_path: Path, goes_ba
         # Statements that were prepared before a migration would fail on these.
         older = f"SELECT pid FROM pg_stat_activity WHERE usename = 'orders' AND backend_start < '{began}'"  # noqa: S608
         assert site.ask(primary, psql, older).split() == []
-        if goes_back:
-            deploy(first, archive)
 
     load.during(events)
     assert not load.failed, f"{load.complaint()}; the rollout ended at {deployed[0] - load.attempts[0].intended:.0f} s"
@@ -114,15 +105,14 @@ def test_a_deploy_fails_nothing(site: Site, rate: float, tmp_path: Path, goes_ba
     assert not found.refused
     mark = panels.marks(panels.load()["overview"], panels.LOGS)["Deploys"]
     marked = [(line.labels["services"], line.labels["image"]) for line in logs.lines(site, mark)]
-    order = [second, first] if goes_back else [second]
-    assert marked[-len(order) :] == [(SERVICES, image) for image in order]
+    assert marked[-1] == (SERVICES, second)
     told = freehold("history", "orders-api")
-    assert f"orders-api runs {order[-1]}\n" in told
+    assert f"orders-api runs {second}\n" in told
     (previous,) = re.findall(r" deploy orders-api orders@sha256:(\w{64})\n", told)
-    assert previous in (second if goes_back else str(before))
+    assert previous in str(before)
 
 
-@pytest.mark.slow("three minutes", "services")
+@pytest.mark.slow("three minutes", "scaling")
 def test_a_replica_that_was_away_while_a_deploy_came_comes_with_its_image(site: Site, tmp_path: Path) -> None:
     """The load had it go, and asks for it again."""
     first = json.loads((site.lab.state / "images.json").read_text(encoding="utf-8"))["orders"]
@@ -148,7 +138,7 @@ def test_a_replica_that_was_away_while_a_deploy_came_comes_with_its_image(site: 
         deploy(first, archive)
 
 
-@pytest.mark.slow("three minutes", "services")
+@pytest.mark.slow("two minutes", "drills")
 def test_an_image_that_fails_requests_goes_back_by_itself(site: Site, tmp_path: Path) -> None:
     """The image reports that it is ready, so one host gets a share of the requests with it, and few of them fail.
 

@@ -133,19 +133,3 @@ def test_patroni_is_updated_before_etcd(site: Site) -> None:
     ):
         assert "etcd-server waits: Patroni must be updated" in freehold("update", seconds=LONG_SECONDS)
     assert int(site.ask(last, "cat /var/tmp/installed")) < int(site.ask(first, "cat /var/tmp/installed"))
-
-
-@SLOW
-def test_a_drained_host_stays_stopped_until_it_is_resumed(site: Site) -> None:
-    """A scheduled update does not start it. The other hosts are not touched."""
-    host, *others = site.groups["data"]
-    started = "systemctl show --property=InvocationID --value patroni"
-    before = site.ask_all(others, started)
-    freehold("drain", host, seconds=LONG_SECONDS)
-    for words in (["update"], ["drain", others[0]]):
-        assert f"{host} is drained" in " ".join(fails(*words).split())
-    assert set(site.ask(host, "systemctl is-active patroni etcd rabbitmq-server || true").split()) == {"inactive"}
-    freehold("resume", seconds=LONG_SECONDS)
-    health.wait_until_whole(site)
-    freehold("update", "--check")
-    assert site.ask_all(others, started) == before

@@ -71,7 +71,7 @@ def test_an_operator_s_rclone_passes_every_byte_through(site: Site) -> None:
     assert site.ask(site.primary(), f"{script} && {RCLONE} deletefile {name}").split() == ["20", "ff", "00", "0d", "0a"]
 
 
-@pytest.mark.slow("a minute", "backups")
+@pytest.mark.slow("a minute", "storage")
 def test_a_restore_that_cannot_work_leaves_the_database_running(site: Site) -> None:
     started = site.sql("SELECT pg_postmaster_start_time()")
     with pytest.raises(AssertionError, match="must be the name of the environment"):
@@ -83,7 +83,7 @@ def test_a_restore_that_cannot_work_leaves_the_database_running(site: Site) -> N
     assert site.sql("SELECT pg_postmaster_start_time()") == started
 
 
-@pytest.mark.slow("two minutes", "backups")
+@pytest.mark.slow("two minutes", "storage")
 def test_the_nightly_test_notices_missing_wal_until_the_next_backup(site: Site) -> None:
     host = site.primary()
     assert "freehold-restore-test.timer" in site.ask(host, "systemctl list-timers")
@@ -102,7 +102,7 @@ def test_the_nightly_test_notices_missing_wal_until_the_next_backup(site: Site) 
     watch.wait_for(lambda: [] if watch.query(site, recorded) else [recorded])
 
 
-@pytest.mark.slow("a minute", "backups")
+@pytest.mark.slow("a minute", "storage")
 def test_the_next_night_removes_an_interrupted_test(site: Site) -> None:
     """Another host has done that night's test."""
     host, other = site.groups["data"][-1], site.groups["data"][0]
@@ -117,7 +117,7 @@ def test_the_next_night_removes_an_interrupted_test(site: Site) -> None:
     assert site.ask(host, f"sudo {FIND_TEST}") == ""
 
 
-@pytest.mark.slow("a minute", "backups")
+@pytest.mark.slow("a minute", "storage")
 def test_a_restore_stops_before_the_disk_is_full(site: Site) -> None:
     """A file takes the room, as WAL does that has been written since the backup."""
     host = site.groups["data"][0]
@@ -132,7 +132,7 @@ def test_a_restore_stops_before_the_disk_is_full(site: Site) -> None:
     assert site.ask(host, f"sudo {FIND_TEST}") == ""
 
 
-@pytest.mark.slow("two minutes", "backups")
+@pytest.mark.slow("two minutes", "storage")
 def test_backups_are_encrypted_and_incremental_until_a_full_one_is_due_and_expire(site: Site) -> None:
     host, pgbackrest = site.primary(), "sudo -u postgres pgbackrest --stanza=main --repo=1"
     expired, kept = (f"{datetime.now(UTC) - timedelta(days):%Y%m%dT%H%M%SZ}.tar.gz" for days in (14.1, 13.9))
@@ -162,7 +162,7 @@ def test_backups_are_encrypted_and_incremental_until_a_full_one_is_due_and_expir
     assert int(site.ask(host, snapshot))
 
 
-@pytest.mark.slow("five minutes", "backups")
+@pytest.mark.slow("five minutes", "storage")
 def test_an_s3_address_as_the_second_place_gets_everything_and_may_fail(site: Site) -> None:
     """The address is that of one host's gateway, so that the place can fail alone."""
     keys = next(iter(playbooks.variables(site.inventory, "data", "topology_bucket_keys").values()))
@@ -222,15 +222,28 @@ def test_an_s3_address_as_the_second_place_gets_everything_and_may_fail(site: Si
         watch.configure("backup", "data")
 
 
-@pytest.mark.slow("five minutes", "backups")
-def test_a_restore_in_place_goes_back_and_can_be_undone(site: Site) -> None:
+@pytest.mark.slow("five minutes", "storage")
+def test_a_restore_in_place_brings_a_gigabyte_back_in_five_minutes_and_can_be_undone(site: Site) -> None:
+    # Half of each row is random, so that it compresses about as well as real data.
+    row = "encode(sha512(random()::text::bytea), 'hex') || repeat('x', 128)"
+    site.sql("CREATE TABLE large (number int, text text)", "postgres")
+    for _ in range(10):
+        site.sql(f"INSERT INTO large SELECT n, {row} FROM generate_series(1, 370000) n", "postgres")  # noqa: S608  (our own text)
+    assert int(site.sql("SELECT pg_table_size('large')", "postgres")[0][0]) >= 1 << 30
+    question = "SELECT count(*), sum(hashtext(text)) FROM large"
+    rows = site.sql(question, "postgres")
+    freehold("backup")
     user, early = people.new_user(), note(site, "early")
+    site.sql("DROP TABLE large", "postgres")
     with people.browser(site) as client:
         assert people.sign_up(client, user)
     late = note(site, "late")
     for moment, wanted in ((early, "early"), (late, "early late")):
-        freehold("restore", "--to", moment, "--in-place", "--confirm", site.inventory)
+        started = time.monotonic()
+        freehold("restore", "--to", moment, "--in-place", "--confirm", site.inventory, seconds=RESTORE_SECONDS)
+        print(f"restored in {time.monotonic() - started:.0f} s")
         health.wait_until_whole(site)
+        assert moment == late or site.sql(question, "postgres") == rows
         assert site.sql(NOTES, "postgres") == [[wanted]]
         note(site, "after")
         with people.browser(site) as client:
@@ -244,26 +257,3 @@ def test_a_restore_in_place_goes_back_and_can_be_undone(site: Site) -> None:
     assert {host: len(folders) for host, folders in kept.items()} == dict.fromkeys(site.groups["data"], 2)
     freehold("restore", "--remove", "old", "--confirm", site.inventory)
     assert json.loads(freehold("backups", "--json"))["folders"] == {}
-
-
-@pytest.mark.slow("six minutes", "backups")
-def test_a_gigabyte_is_restored_within_five_minutes(site: Site) -> None:
-    # Half of each row is random, so that it compresses about as well as real data.
-    row = "encode(sha512(random()::text::bytea), 'hex') || repeat('x', 128)"
-    site.sql("CREATE TABLE large (number int, text text)", "postgres")
-    for _ in range(10):
-        site.sql(f"INSERT INTO large SELECT n, {row} FROM generate_series(1, 370000) n", "postgres")  # noqa: S608  (our own text)
-    size = int(site.sql("SELECT pg_table_size('large')", "postgres")[0][0])
-    assert size >= 1 << 30
-    question = "SELECT count(*), sum(hashtext(text)) FROM large"
-    wanted = site.sql(question, "postgres")
-    freehold("backup")
-    moment = note(site, "a")
-    site.sql("DROP TABLE large", "postgres")
-    started = time.monotonic()
-    freehold("restore", "--to", moment, "--in-place", "--confirm", site.inventory)
-    seconds = time.monotonic() - started
-    print(f"restored {size >> 20} MB in {seconds:.0f} s")
-    assert site.sql(question, "postgres") == wanted
-    assert seconds <= RESTORE_SECONDS
-    freehold("restore", "--remove", "old", "--confirm", site.inventory)

@@ -140,7 +140,7 @@ def test_the_servers_share_most_of_their_memory(site: Site) -> None:
     assert min(own) < 0.6, own
 
 
-@pytest.mark.slow("three minutes", "buckets")
+@pytest.mark.slow("three minutes", "storage")
 def test_a_quota_limits_uploads_and_a_bucket_can_become_private(site: Site, s3: BaseClient, folder: str) -> None:
     s3.put_object(Bucket=PUBLIC, Key=f"{folder}old", Body=bytes(2 << 20))
     try:
@@ -157,7 +157,7 @@ def test_a_quota_limits_uploads_and_a_bucket_can_become_private(site: Site, s3: 
     s3.put_object(Bucket=PUBLIC, Key=f"{folder}new", Body=bytes(2 << 20))
 
 
-@pytest.mark.slow("a minute", "buckets")
+@pytest.mark.slow("a minute", "storage")
 def test_the_aws_command_copies_and_signs(site: Site, folder: str) -> None:
     variables = buckets.access(PUBLIC) | {"AWS_CA_BUNDLE": "/etc/freehold/pki/ca.crt"}
     script = f"""
@@ -184,7 +184,7 @@ def without_room(site: Site, host: str) -> Iterator[None]:
         site.ask(host, "sudo rm /var/lib/swift/filler")
 
 
-@pytest.mark.slow("a minute", "buckets")
+@pytest.mark.slow("a minute", "storage")
 def test_lists_are_current_while_a_host_has_no_room(site: Site, s3: BaseClient, folder: str) -> None:
     sizes: dict[str, int] = {}
     change(s3, folder, sizes, 1)
@@ -194,7 +194,7 @@ def test_lists_are_current_while_a_host_has_no_room(site: Site, s3: BaseClient, 
             check_lists(site, s3, folder, sizes)
 
 
-@pytest.mark.slow("a minute", "buckets")
+@pytest.mark.slow("a minute", "storage")
 def test_a_host_that_has_missed_a_multipart_upload_deletes_its_parts(site: Site, s3: BaseClient, folder: str) -> None:
     """Nobody could find them later, and they would count against the quota."""
     keys = [folder + str(number) for number in range(6)]
@@ -210,7 +210,7 @@ def test_a_host_that_has_missed_a_multipart_upload_deletes_its_parts(site: Site,
     assert set(site.ask_all(site.groups["data"], OBJECTS.format(f"part-{folder}")).values()) == {"0\n"}
 
 
-@pytest.mark.slow("a minute", "buckets")
+@pytest.mark.slow("a minute", "storage")
 def test_each_of_many_writers_finds_its_change_in_the_next_list(s3: BaseClient, folder: str) -> None:
     def counts(key: str) -> tuple[int, int]:
         s3.put_object(Bucket=PUBLIC, Key=key, Body=b"x")
@@ -222,7 +222,7 @@ def test_each_of_many_writers_finds_its_change_in_the_next_list(s3: BaseClient, 
         assert set(pool.map(counts, (f"{folder}{number:03}" for number in range(150)))) == {(1, 0)}
 
 
-@pytest.mark.slow("two minutes", "buckets")
+@pytest.mark.slow("two minutes", "storage")
 def test_lists_are_current_after_each_host_has_missed_other_changes(site: Site, folder: str) -> None:
     """A new bucket restarts the hosts like this."""
     sizes: dict[str, int] = {}
@@ -238,7 +238,7 @@ def test_lists_are_current_after_each_host_has_missed_other_changes(site: Site, 
     time.sleep(60)  # until the gateways use all hosts again
 
 
-@pytest.mark.slow("two minutes", "buckets")
+@pytest.mark.slow("two minutes", "storage")
 def test_a_start_that_fails_stops_only_one_host(site: Site) -> None:
     """The role skips localhost, as it skips a read replica."""
     hosts = site.groups["data"]
@@ -253,7 +253,7 @@ def test_a_start_that_fails_stops_only_one_host(site: Site) -> None:
         time.sleep(60)  # until the gateways use all hosts again
 
 
-@pytest.mark.slow("four minutes", "buckets")
+@pytest.mark.slow("four minutes", "storage")
 def test_buckets_work_while_a_host_has_no_power_and_the_host_catches_up(
     site: Site, s3: BaseClient, folder: str
 ) -> None:
@@ -288,7 +288,7 @@ def test_buckets_work_while_a_host_has_no_power_and_the_host_catches_up(
     health.wait_until_whole(site)
 
 
-@pytest.mark.slow("three minutes", "buckets")
+@pytest.mark.slow("three minutes", "storage")
 def test_a_host_with_an_empty_disk_gets_all_objects_and_lists(site: Site, s3: BaseClient, folder: str) -> None:
     host = site.groups["data"][0]
     s3.put_object(Bucket=PUBLIC, Key=f"{folder}kept", Body=folder)

@@ -3,32 +3,17 @@
 tests/integration/containers has the details of the standard confinement.
 """
 
-import json
 import shlex
-from collections.abc import Iterator
 from typing import Any
 
 import pytest
 
 from freehold.connect import playbooks
-from tests.support.needs import converge, variables_file
 from tests.support.site import HostError, Site
 
 SERVICES = ("orders-api", "orders-worker")
 FIRST_FOREIGN_USER = 1_000_000_000
 USERS_OF_A_REPLICA = 100_000
-STANDARD = {
-    "name": "ordinary",
-    "image": "ordinary",
-    "confinement": "standard",
-    "user": "root",
-    "init": True,
-    "entrypoint": ["sh", "-c"],
-    "command": ["mkdir /made && chown 33 /made && exec setpriv --reuid=33 --regid=33 --clear-groups sleep infinity"],
-    "memory_mb": 64,
-    "disk_mb": 32,
-    "secrets": ["orders_hmac_key"],
-}
 
 
 @pytest.fixture(scope="module")
@@ -85,45 +70,3 @@ def test_other_users_of_the_host_cannot_read_its_secrets(site: Site) -> None:
 @pytest.mark.parametrize("service", SERVICES)
 def test_its_memory_is_limited(site: Site, entries: dict[str, dict[str, Any]], service: str) -> None:
     assert int(on_host(site, f"systemctl show -P MemoryMax svc-{service}@1")) == entries[service]["memory_mb"] * 2**20
-
-
-def converge_with(site: Site, content: str) -> None:
-    files = [{"path": "/etc/ordinary.conf", "content": content}]
-    entry = STANDARD | {"archive": str(site.lab.state / "artifacts/orders.tar"), "files": files}
-    variables = {"services": "{{ topology_order_services + added }}", "added": [entry]}
-    variables_file(site).write_text(json.dumps(variables), encoding="utf-8")
-    converge()
-
-
-@pytest.fixture(scope="module")
-def standard(site: Site) -> Iterator[str]:
-    """Return the name of a running service with the standard confinement."""
-    try:
-        converge_with(site, "first")
-        yield str(STANDARD["name"])
-    finally:
-        variables_file(site).unlink(missing_ok=True)
-
-
-@pytest.mark.slow("three minutes", "applications")
-def test_a_standard_replica_is_root_only_inside_and_has_a_limited_disk(site: Site, standard: str) -> None:
-    assert min(map(int, on_host(site, f"podman top {standard}-1 huser").split()[1:])) >= FIRST_FOREIGN_USER
-    status = inside(site, standard, "grep -E 'CapBnd|NoNewPrivs' /proc/1/status")
-    assert status.split()[1::2] == ["00000000800405fb", "1"]
-    with pytest.raises(HostError, match="No space left"):
-        inside(site, standard, "trap 'rm /made/large' EXIT; head -c 40M /dev/zero >/made/large")
-
-
-@pytest.mark.slow("three minutes", "applications")
-def test_its_users_can_read_its_secrets_and_those_of_the_host_cannot(site: Site, standard: str) -> None:
-    read = "setpriv --reuid=33 --regid=33 --clear-groups cat /run/secrets/orders_hmac_key"
-    assert inside(site, standard, read).strip() == site.secret("orders_hmac_key")
-    with pytest.raises(HostError, match="Permission denied"):
-        on_host(site, f"runuser -u nobody -- cat /etc/freehold/services/{standard}/secrets/orders_hmac_key")
-
-
-@pytest.mark.slow("three minutes", "applications")
-def test_a_changed_file_replaces_its_replicas(site: Site, standard: str) -> None:
-    converge_with(site, "second")
-    found = site.ask_all(site.groups["app"], f"sudo podman exec {standard}-1 cat /etc/ordinary.conf")
-    assert {str(text).strip() for text in found.values()} == {"second"}

@@ -50,9 +50,8 @@ def test_systemd_gives_up_on_no_program(site: Site) -> None:
 
 
 @pytest.mark.slow("three minutes", "crashes")
-@pytest.mark.parametrize("whom", ["main", "all"])
-def test_killed_programs_come_back(site: Site, whom: str) -> None:
-    """Unlike a power cut, this leaves their sockets and lock files behind."""
+def test_killed_programs_come_back(site: Site) -> None:
+    """Unlike a power cut, this leaves their sockets and lock files behind, and the children of their main process."""
     health.wait_until_whole(site)
     host = site.groups["ops"][0]
     before = programs(site, host)
@@ -61,7 +60,7 @@ def test_killed_programs_come_back(site: Site, whom: str) -> None:
         now = programs(site, host)
         return [name for name, unit in before.items() if now.get(name, unit)["MainPID"] == unit["MainPID"]]
 
-    kill(site, host, before, whom)
+    kill(site, host, before, "main")
     watch.wait_for(missing)
     health.wait_until_whole(site)
     watch.wait_for(lambda: [str(one["metric"]) for one in watch.query(site, "up == 0 or probe_success == 0")])

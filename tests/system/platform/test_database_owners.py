@@ -70,7 +70,7 @@ def test_the_owner_cannot_replace_the_statistics_that_the_exporter_reads(site: S
     assert site.sql(may_replace) == [["f"]]
 
 
-@pytest.mark.slow("two minutes", "backups")
+@pytest.mark.slow("two minutes", "storage")
 @pytest.mark.usefixtures("trap")
 def test_a_restore_test_runs_no_code_of_the_owner(site: Site) -> None:
     """A service can ask for the extension amcheck, which then is in a schema of the owner."""

@@ -153,7 +153,7 @@ def test_keycloak_deletes_old_events_of_users_and_of_administrators(site: Site) 
     assert (realm["eventsExpiration"], int(realm["attributes"]["adminEventsExpiration"])) == (month, month)
 
 
-@pytest.mark.slow("a minute", "services")
+@pytest.mark.slow("a minute", "entries")
 def test_without_the_identity_provider_those_with_a_token_notice_nothing(
     site: Site, client: httpx.Client, request: pytest.FixtureRequest
 ) -> None:
@@ -181,7 +181,7 @@ def test_without_the_identity_provider_those_with_a_token_notice_nothing(
         time.sleep(0.5)
 
 
-@pytest.mark.slow("two minutes", "services")
+@pytest.mark.slow("two minutes", "entries")
 def test_people_log_in_while_the_provider_of_either_host_is_lost(site: Site) -> None:
     """And sign up; requests of one log-in may go to both hosts, which know of each other's."""
     user, known = signed_up(site)
@@ -198,7 +198,7 @@ def test_people_log_in_while_the_provider_of_either_host_is_lost(site: Site) -> 
         assert found == known
 
 
-@pytest.mark.slow("two minutes", "services")
+@pytest.mark.slow("two minutes", "entries")
 def test_no_log_in_fails_while_each_provider_restarts(site: Site) -> None:
     """A code works only once, so no proxy repeats the request that a stopping provider has refused."""
     user, known = signed_up(site)
@@ -210,7 +210,7 @@ def test_no_log_in_fails_while_each_provider_restarts(site: Site) -> None:
     assert set(answers) == {known}, f"{answers.count('')} of {len(answers)} failed"
 
 
-@pytest.mark.slow("half a minute", "services")
+@pytest.mark.slow("half a minute", "entries")
 def test_requests_wait_for_providers_that_are_busy(site: Site, client: httpx.Client) -> None:
     """Many logins at once delay the health checks of all providers. None of them must be taken out for that."""
     stall = f"{SIGNAL} STOP && sleep {STALL_SECONDS}; {SIGNAL} CONT"
@@ -226,7 +226,7 @@ def test_requests_wait_for_providers_that_are_busy(site: Site, client: httpx.Cli
     assert max(answer.elapsed.total_seconds() for answer in answers) > STALL_SECONDS / 2
 
 
-@pytest.mark.slow("half a minute", "services")
+@pytest.mark.slow("half a minute", "entries")
 def test_a_slow_sign_up_gets_its_answer(site: Site, client: httpx.Client) -> None:
     """Keycloak creates the account even if the edge has given up, so the user could not sign up again."""
     hosts = site.groups["identity"]
@@ -248,7 +248,7 @@ def test_a_slow_sign_up_gets_its_answer(site: Site, client: httpx.Client) -> Non
     assert [one.status_code for one in answers if one.request.method == "POST"] == [httpx.codes.FOUND]
 
 
-@pytest.mark.slow("three minutes", "services")
+@pytest.mark.slow("three minutes", "entries")
 def test_people_log_in_soon_after_either_provider_has_begun_to_hang(site: Site) -> None:
     """Its port stays open, so only the time limit of the health check shows the fault."""
     user, known = signed_up(site)
@@ -264,7 +264,7 @@ def test_people_log_in_soon_after_either_provider_has_begun_to_hang(site: Site) 
         watch.wait_for(lambda: apart(site, hosts), pause=1)
 
 
-@pytest.mark.slow("four minutes", "services")
+@pytest.mark.slow("four minutes", "entries")
 def test_people_log_in_soon_after_the_host_of_either_provider_has_died(site: Site) -> None:
     """A dead host closes no connection, so the other provider must notice its silence."""
     user, known = signed_up(site)
@@ -283,7 +283,7 @@ def test_people_log_in_soon_after_the_host_of_either_provider_has_died(site: Sit
     watch.wait_for(lambda: apart(site, hosts), pause=1)
 
 
-@pytest.mark.slow("three minutes", "services")
+@pytest.mark.slow("three minutes", "entries")
 def test_people_log_in_at_once_after_the_host_of_a_provider_is_back_from_a_power_cut(site: Site) -> None:
     """Connections to it from before look alive to those who kept them; a log-in's code is sent once."""
     user, known = signed_up(site)
@@ -299,7 +299,7 @@ def test_people_log_in_at_once_after_the_host_of_a_provider_is_back_from_a_power
     assert set(log_ins(site, user)) == {known}
 
 
-@pytest.mark.slow("three minutes", "services")
+@pytest.mark.slow("three minutes", "entries")
 def test_the_first_log_ins_after_a_failover_of_the_session_store_succeed(site: Site) -> None:
     """No request has used the connections to the dead host since, so the replicas must have noticed by themselves."""
     user, known = signed_up(site)

@@ -44,18 +44,18 @@ def test_a_crashed_copy_is_noticed_and_the_manual_replaces_it(site: Site) -> Non
     watch.wait_for(lambda: [str(alert) for alert in watch.query(site, ALERT)])
 
 
-@pytest.mark.slow("five minutes", "crashes")
+@pytest.mark.slow("two minutes", "crashes")
 def test_a_queue_without_a_leader_raises_an_alert(site: Site) -> None:
-    """The other queues are idle meanwhile, and raise none."""
+    """The other queues are idle meanwhile, and raise none. tests/static/alerts shows when a pending one fires."""
     host = min(site.groups["data"])
 
     def unexpected(*wanted: str) -> list[str]:
-        found = {"{queue} {alertstate}".format(**one["metric"]) for one in watch.query(site, LEADERLESS)}
+        found = {one["metric"]["queue"] for one in watch.query(site, LEADERLESS)}
         return sorted(found ^ set(wanted))
 
     try:
         site.ask(host, EVAL, END_MOST_COPIES, PATIENCE_SECONDS)
-        watch.wait_for(lambda: unexpected("unled firing"), seconds=240 + PATIENCE_SECONDS)
+        watch.wait_for(lambda: unexpected("unled"))
         site.ask(host, EVAL, START_COPIES, PATIENCE_SECONDS)
         watch.wait_for(unexpected)
     finally:

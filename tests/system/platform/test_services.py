@@ -128,7 +128,7 @@ def test_status_names_a_replica_that_keeps_crashing(site: Site) -> None:
         site.ask(host, f"sudo systemctl stop {unit}")
 
 
-@pytest.mark.slow("five minutes", "services")
+@pytest.mark.slow("five minutes", "entries")
 @pytest.mark.parametrize(
     ("settings", "said"),
     [

@@ -24,7 +24,7 @@ from tests.support.site import HostError, Site
 from tests.system.platform.test_observability import has_trace, otlp
 
 # It converges six hosts twice, which takes four minutes each time.
-pytestmark = pytest.mark.slow("ten minutes", "services")
+pytestmark = pytest.mark.slow("ten minutes", "entries")
 
 # Hosts on which something follows from an entry. Data hosts have nothing of it.
 TOUCHED = "app:edge:registry:prometheus"

@@ -1,4 +1,4 @@
-"""When an edge host counts as cut off. tests/system/chaos/test_edge_network.py shows it with keepalived."""
+"""When an edge host counts as cut off. tests/integration/containers/test_edge_network.py shows it with keepalived."""
 
 import json
 import socket

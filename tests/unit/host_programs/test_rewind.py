@@ -1,4 +1,4 @@
-"""Which objects `recover --as-of` puts back. tests/integration/servers/test_offsite_storage.py does it with rclone."""
+"""Which objects `recover --as-of` puts back. containers/test_offsite_storage.py does it with rclone."""
 
 import json
 import re

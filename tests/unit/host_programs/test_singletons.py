@@ -1,4 +1,4 @@
-"""Moments in the life of a singleton that a lab cannot arrange. tests/system/platform/test_calls.py has the others."""
+"""Moments in the life of a singleton that a lab cannot arrange. tests/system/services/test_calls.py has the others."""
 
 import itertools
 import json

@@ -1,4 +1,4 @@
-"""Which snapshots of a Valkey are deleted. tests/system/platform/test_needs_valkey.py restores one."""
+"""Which snapshots of a Valkey are deleted. tests/system/services/test_valkey.py restores one."""
 
 from freehold_agent.backup.valkeys import surplus
 

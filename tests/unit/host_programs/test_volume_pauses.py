@@ -1,4 +1,4 @@
-"""The volumes of a service are saved at one moment. tests/system/platform/test_volumes.py uses restic and systemd."""
+"""The volumes of a service are saved at one moment. tests/system/services/test_volumes.py uses restic and systemd."""
 
 import json
 from collections.abc import Callable

@@ -1,6 +1,6 @@
 """Which names of images are accepted, and which digests they get.
 
-tests/system/platform/test_tags.py has a real registry.
+tests/system/services/test_tags.py has a real registry.
 """
 
 import json

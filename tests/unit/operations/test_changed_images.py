@@ -1,4 +1,4 @@
-"""The order in which a converge deploys changed images. tests/system/platform/test_tags.py has the deploys."""
+"""The order in which a converge deploys changed images. tests/system/services/test_tags.py has the deploys."""
 
 import pytest
 

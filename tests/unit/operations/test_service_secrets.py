@@ -1,4 +1,4 @@
-"""The secrets of services in an encrypted vault. tests/system/platform/test_daily_work.py delivers them."""
+"""The secrets of services in an encrypted vault. tests/system/services/test_schedules.py delivers them."""
 
 import io
 import shutil

@@ -1,6 +1,6 @@
 """What follows from `external`, without a host.
 
-tests/system/platform/test_needs_external.py uses it with real servers.
+tests/system/services/test_external.py uses it with real servers.
 """
 
 from typing import Any

@@ -1,4 +1,4 @@
-"""What follows from `needs`, without a host. tests/system/platform/test_needs.py uses it with real servers."""
+"""What follows from `needs`, without a host. tests/system/services/test_needs.py uses it with real servers."""
 
 from typing import Any
 from urllib.parse import urlsplit

@@ -1,4 +1,4 @@
-"""What follows from `trusted` and `init`, without a host. tests/system/platform/trusted has real servers."""
+"""What follows from `trusted` and `init`, without a host. tests/integration/containers has real servers."""
 
 from typing import Any
 

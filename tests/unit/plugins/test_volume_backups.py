@@ -1,4 +1,4 @@
-"""The password and the bucket of a volume's backups. tests/system/platform/test_volumes.py uses them with restic."""
+"""The password and the bucket of a volume's backups. tests/system/services/test_volumes.py uses them with restic."""
 
 import json
 from typing import Any

@@ -1,5 +1,5 @@
 ---
-# tests/system/platform/test_encryption.py tests the way through the host proxies.
+# tests/system/services/test_encryption.py tests the way through the host proxies.
 - name: Verify
   hosts: ops2
   become: true
