@@ -11,22 +11,21 @@ SHIPPED, OWN = ROOT / "inventories", HERE / "inventories"
 
 @dataclass(frozen=True)
 class Case:
-    """An inventory. Its snapshot has only the differences from that of `base`."""
+    """An inventory."""
 
     inventory: Path
-    base: str
     layout: str = ""
     has_downloads: bool = True  # whether the controller has the optional programs, such as Grafana
 
 
 CASES = {
-    "lab-three": Case(SHIPPED / "lab", ""),
-    "lab-one": Case(SHIPPED / "lab", "lab-three", layout="one"),
-    "lab-nine": Case(SHIPPED / "lab", "lab-three", layout="nine"),
-    "example": Case(SHIPPED / "example", "lab-three"),
-    "vagrant": Case(SHIPPED / "vagrant", "lab-nine"),
-    "aws": Case(SHIPPED / "aws", "lab-nine"),
-    "aws-three": Case(SHIPPED / "aws-three", "example"),
-    "everything": Case(OWN / "everything", "lab-three"),
-    "no-vip": Case(OWN / "no-vip", "lab-one", has_downloads=False),
+    "lab-three": Case(SHIPPED / "lab"),
+    "lab-one": Case(SHIPPED / "lab", layout="one"),
+    "lab-nine": Case(SHIPPED / "lab", layout="nine"),
+    "example": Case(SHIPPED / "example"),
+    "vagrant": Case(SHIPPED / "vagrant"),
+    "aws": Case(SHIPPED / "aws"),
+    "aws-three": Case(SHIPPED / "aws-three"),
+    "everything": Case(OWN / "everything"),
+    "no-vip": Case(OWN / "no-vip", has_downloads=False),
 }

@@ -8,37 +8,19 @@ Texts = dict[str, dict[str, dict[str, str]]]
 SHOWN_REMOVALS = 2
 
 
-def files(name: str, texts: Texts, base_name: str, base: Texts) -> dict[str, str]:
-    """Return the files of a case's snapshot: one for each role, or only one if it has a base."""
-    roles = {
-        role: "".join(_role(role, texts.get(role, {}), base_name, base.get(role, {}))) for role in sorted(texts | base)
-    }
-    if base_name:
-        return {f"{name}.txt": "".join([f"Only what differs from {base_name}.\n", *roles.values()])}
-    return {f"{name}/{role}.txt": text for role, text in roles.items()}
+def files(name: str, texts: Texts) -> dict[str, str]:
+    """Return the files of a case's snapshot, one for each role."""
+    return {f"{name}/{role}.txt": "".join(_role(role, texts[role])) for role in texts}
 
 
-def _role(
-    role: str, texts: dict[str, dict[str, str]], base_name: str, base: dict[str, dict[str, str]]
-) -> Iterator[str]:
-    unchanged: dict[str, list[str]] = {}
-    for name in sorted(texts | base):
-        if texts.get(name) == base.get(name):
-            continue
-        if name not in texts:
-            yield f"=== {role}: {name} on no host\n"
-            continue
-        known = {text: f"{hosts[0]} of {base_name}" for text, hosts in _hosts(base.get(name, {})).items()}
+def _role(role: str, texts: dict[str, dict[str, str]]) -> Iterator[str]:
+    for name in sorted(texts):
+        known: dict[str, str] = {}
         for text, hosts in _hosts(texts[name]).items():
             head = f"=== {role}: {name} on {' '.join(hosts)}"
-            if text in known:
-                unchanged.setdefault(f"on {' '.join(hosts)}, as on {known[text]}", []).append(name)
-                continue
             choices = [f"{head}, like {label} except\n{_changes(other, text)}" for other, label in known.items()]
             yield min([f"{head}\n{_ended(text)}", *choices], key=len)
             known[text] = hosts[0]
-    for where, names in sorted(unchanged.items()):
-        yield "".join([f"=== {role}: {where}\n", *(f"{name}\n" for name in names)])
 
 
 def _hosts(texts: dict[str, str]) -> dict[str, list[str]]:
