@@ -21,6 +21,8 @@ RECORD = testing.ROOT / "tests" / "results.json"
 NINE_HOSTS = {*suites.topics("nine-hosts"), "aws-host"}
 # Each topic selects its tests from all of these.
 FOLDERS = ["tests/integration", *testing.IN_LAB]
+# The topic `platform` has the quick tests of a running platform that `make test` leaves out.
+UNMARKED = [*testing.QUICK, f"--ignore={testing.MAIN_PATH[0]}", *testing.IN_LAB]
 PROGRAMS = {
     "services": {"npm": "npm"},
     "servers-dns": {"/usr/share/doc/libnss-wrapper": "libnss-wrapper", "curl": "curl"},
@@ -74,7 +76,8 @@ class _Runner(ExitStack):
             if topic in ALONE:
                 return ALONE[topic](current)
             env = env or self.enter_context(testing.lab("test", current, _layout(topic)))
-            result = testing.on_platform(topic, FOLDERS, current, env | {TOPIC: topic})
+            arguments, chosen = (UNMARKED, {}) if topic == "platform" else (FOLDERS, {TOPIC: topic})
+            result = testing.on_platform(topic, arguments, current, env | chosen)
             if not result.failed and _layout(following) == _layout(topic):
                 self.env = env
             return result

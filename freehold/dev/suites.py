@@ -16,7 +16,7 @@ RELEASES = {f"from-{commit}": commit for commit in ("2688d7d7", "5730d212", "fe0
 FULL = {
     "components": Suite("The order service, each role and programs, alone", ("app", "roles", "containers", "programs")),
     "deploys": Suite("Compose projects and their releases", ("applications", "habits", "releases", "tutorial")),
-    "features": Suite("Every need and kind of service; the edge with everything on", ("services", "edge")),
+    "features": Suite("Each component, every need, and the edge with everything on", ("platform", "services", "edge")),
     "maintenance": Suite(
         "Restarts, updates, new secrets and PostgreSQL", ("drills", "updates", "rotation", "postgres")
     ),
@@ -32,7 +32,7 @@ BY_NAME = {
     # `watching` compares a second run with the lab's first.
     "nine-hosts": Suite(
         "By name: a host for each job, and hosts that are added",
-        ("watching", "entries", "tiers", "lab", "scaling", "stores", "hosts-replaced", "hosts"),
+        ("watching", "logins", "tiers", "lab", "scaling", "stores", "hosts-replaced", "hosts"),
     ),
     "aws": Suite("By name: AWS in a simulator", ("aws-nine", "aws-three", "aws-host")),
     "virtual-machines": Suite("By name: hosts with a kernel of their own", ("vm", "vm-host")),

@@ -34,7 +34,9 @@ LAB_FREE = {
     "integration": ["tests/integration"],
     "files": ["tests/static/consistency", "tests/static/vagrant", "tests/static/docs"],
 }
-# Those of the tier `system`, in this order. `freehold up` runs tests/smoke itself.
+# Those of the tier `system`. `freehold up` runs tests/smoke itself.
+MAIN_PATH = ["tests/system/chaos/test_an_application.py", "tests/system/operations/test_private_networks.py"]
+# All that need a running platform, in this order.
 IN_LAB = [
     f"tests/system/{one}" for one in ("platform", "services", "edge", "applications", "chaos", "drills", "operations")
 ]
@@ -183,7 +185,7 @@ def _run_apart(checks: list[tuple[Check, set[str]]], current: Phase, at_once: in
 def system(current: Phase) -> Result:
     """Build a lab from nothing. Deploy a Compose file, change it, cut the power of a host, and restore a database."""
     with lab("test", current) as env:
-        return on_platform("pytest system", [*QUICK, *HANGING, *IN_LAB], current, env)
+        return on_platform("pytest system", [*HANGING, *MAIN_PATH], current, env)
 
 
 def on_platform(name: str, arguments: list[str], current: Phase, env: dict[str, str]) -> Result:

@@ -1,14 +1,15 @@
-"""All servers and the controller are lost. The recovery sheet and an SFTP server bring the platform back."""
+"""All servers and the controller are lost. The backups are ruined too, but the off-site storage has versions."""
 
 import io
 import json
 import re
 import shlex
 import shutil
-import subprocess
 import time
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing
+from contextlib import ExitStack, closing
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
@@ -18,19 +19,13 @@ from freehold.lab import Lab
 from freehold.lab.hosts import HostSpec
 from tests.integration.servers.controller import ANSWERS, MEMORY_MB, Controller
 from tests.integration.servers.provider import Provider
-from tests.support import buckets, openbao, watch
+from tests.support import buckets, openbao, s3_storage, watch
+from tests.support.s3_storage import BUCKET, HOSTS, Storage
 
 OBJECTS = {"plain.txt": b"plain", "a folder/Größe 1+1 %41?.txt": b"odd", "large": bytes(range(256)) * 40000}
 # As docs/operate/recovery.md promises.
 LOST_SECONDS = 60
-# Like the storage of a provider: SFTP, and no shell.
-SFTP_SERVER = """
-    set -e
-    useradd --create-home --password '*' keeper
-    install -d -o keeper /home/keeper/.ssh
-    echo 'restrict,command="internal-sftp" {key}' > /home/keeper/.ssh/authorized_keys
-    cat /etc/ssh/ssh_host_*_key.pub
-"""
+NEW_KEY = f"{HOSTS}-new"
 SERVICE = {
     "name": "keeper",
     "image": "{{ topology_order_services[0].image }}",
@@ -57,15 +52,6 @@ def describe(controller: Controller, servers: list[HostSpec], floating: str, cla
     file.write_text(re.sub(r"memory_mb: \d+", f"memory_mb: {MEMORY_MB}", file.read_text()))
 
 
-def second_place(lab: Lab, key: Path) -> dict[str, str]:
-    subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "", "-f", key], check=True)
-    address = f"{lab.prefix}.200"
-    lab.up(HostSpec("sftp", address, image="base"))
-    script = SFTP_SERVER.format(key=key.with_suffix(".pub").read_text().strip())
-    host_key = lab.ssh(address, f"sudo sh -c {shlex.quote(script)}")
-    return {"url": f"sftp://keeper@{address}/home/keeper/shop", "private_key": key.read_text(), "host_key": host_key}
-
-
 def stored(lab: Lab, server: HostSpec) -> set[str]:
     """Return a line for each order, user, queue and image."""
     script = """
@@ -82,13 +68,13 @@ def in_service(lab: Lab, server: HostSpec, line: str) -> str:
     return lab.ssh(server.address, f"sudo podman exec keeper-1 python3 -c {shlex.quote(CLIENTS + line)}").strip()
 
 
-@pytest.mark.slow("twenty minutes", "recovery")
-def test_the_sheet_and_the_second_place_are_enough(provider: Provider, tmp_path: Path) -> None:
-    lab = provider.lab
-    old, servers = Controller(lab, tmp_path / "old"), provider.rent(range(17, 20), "old", image="")
-    describe(old, servers, f"{lab.prefix}.30", tmp_path / "claim")
+def install(old: Controller, lab: Lab, servers: list[HostSpec], storage: Storage) -> str:
+    """Build the first platform, and return the command for an order."""
+    storage.owner.create_bucket(Bucket=BUCKET)
+    storage.set_versioning("Enabled")
+    describe(old, servers, f"{lab.prefix}.30", old.folder.parent / "claim")
     inventory = old.inventory
-    more = {"ansible_ssh_common_args": old.ssh, "backup_offsite": second_place(lab, old.folder / "key")}
+    more = {"ansible_ssh_common_args": old.ssh, "backup_offsite": storage.place()}
     own = {
         "services": "{{ topology_order_services + [keeper] }}",
         "keeper": SERVICE,
@@ -104,10 +90,26 @@ def test_the_sheet_and_the_second_place_are_enough(provider: Provider, tmp_path:
     lab.ssh(servers[0].address, """sudo rabbitmqctl set_policy --vhost orders by-hand ^none '{"max-length": 1}'""")
     lab.ssh(servers[0].address, "sudo cp -a /var/lib/docker-registry/docker/registry/v2/repositories/{orders,own}")
     in_service(lab, servers[0], KEEP)
+    return order
+
+
+@pytest.fixture
+def stack() -> Iterator[ExitStack]:
+    with ExitStack() as found:
+        yield found
+
+
+@pytest.mark.slow("twenty minutes", "recovery")
+def test_the_sheet_and_the_second_place_are_enough(provider: Provider, stack: ExitStack, tmp_path: Path) -> None:
+    lab = provider.lab
+    old, servers = Controller(lab, tmp_path / "old"), provider.rent(range(17, 20), "old", image="")
+    storage = stack.enter_context(s3_storage.serving(tmp_path, f"{lab.prefix}.1"))
+    order = install(old, lab, servers, storage)
     assert "the recovery sheet is not confirmed" in old.run("freehold backup --test")
     sheet = Path(shutil.copy(old.clone / ".state/production/recovery-sheet.yml", tmp_path))
     old.run(f"freehold backup --confirm {sheet.read_text().split()[-1]}")
-    assert json.loads(old.run("freehold backups --json"))["complete"]
+    backups = json.loads(old.run("freehold backups --json"))
+    assert (backups["complete"], backups["protection"]["state"]) == (True, "protected")
     history = json.loads(old.run("freehold history --json"))
     authority = (old.clone / ".state/production/pki/ca.crt").read_text()
 
@@ -117,6 +119,13 @@ def test_the_sheet_and_the_second_place_are_enough(provider: Provider, tmp_path:
     watch.wait_for(lambda: [] if any(last in line for line in stored(lab, servers[0])) else ["not settled"])
     before = stored(lab, servers[0])
     time.sleep(max(lost_at - time.monotonic(), 0))
+    moment = datetime.now(UTC).isoformat(" ")
+    time.sleep(2)
+    # The backups also get this damage.
+    with closing(buckets.client(buckets.exported(old.run("freehold bucket pictures")))) as s3:
+        s3.put_object(Bucket=buckets.PUBLIC, Key="kept/plain.txt", Body=b"late")
+    in_service(lab, servers[0], "store.set('key', 'late')")
+    assert "The off-site storage keeps what a host deletes" in old.run("freehold backup")
     with ThreadPoolExecutor(len(servers)) as pool:
         list(pool.map(lab.power_cut, [server.name for server in servers]))
         list(pool.map(lab.down, [server.name for server in servers]))
@@ -125,7 +134,13 @@ def test_the_sheet_and_the_second_place_are_enough(provider: Provider, tmp_path:
     new, servers = Controller(lab, tmp_path / "new"), provider.rent(range(117, 120), "new")
     hosts, started = ",".join(server.address for server in servers), time.monotonic()
     options = f"--hosts {hosts} --user admin --vip {lab.prefix}.130 --confirm production"
-    printed = new.run(f".venv/bin/freehold recover {sheet} {options}")
+    storage.ruin()
+    versions, command = storage.versions(), f".venv/bin/freehold recover {sheet} {options} --as-of '{moment}'"
+    sheet.write_text(sheet.read_text().replace(HOSTS, NEW_KEY))
+    assert "access_key" in new.run(f"! {command} 2>&1")
+    file = new.inventory / "group_vars/all/more.yml"
+    file.write_text(file.read_text().replace(HOSTS, NEW_KEY))
+    printed = new.run(command)
     print(f"{printed}\nrecovered in {time.monotonic() - started:.0f} s")
     assert "Backups are complete" in printed
     assert before - stored(lab, servers[1]) == set()
@@ -138,3 +153,4 @@ def test_the_sheet_and_the_second_place_are_enough(provider: Provider, tmp_path:
     with closing(buckets.client(buckets.exported(new.run("freehold bucket pictures")))) as s3:
         assert buckets.contents(s3, "kept/") == OBJECTS
     new.run("freehold orders && freehold backup --test")
+    assert storage.versions() > versions

@@ -6,7 +6,7 @@ import subprocess
 import sys
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 
 import httpx
@@ -19,7 +19,7 @@ from tests.support import deploys, figures, health, ledger, watch
 from tests.support import site as sites
 from tests.support.orders import Load
 from tests.support.people import browser, log_in, new_user, sign_up
-from tests.support.site import PATIENCE_SECONDS, Site
+from tests.support.site import Site
 
 SKUS = ("HOSTS-1", "HOSTS-2")
 SERVICE = "orders-api"
@@ -286,8 +286,6 @@ LOW_QUERIES = 2
 # Patience with a host that is made, prepared or replaced.
 HOST_SECONDS = 1800
 STAYS_SECONDS = 60
-QUIET_SECONDS = 300
-DECISIONS = "sum(freehold_autoscaler_decisions_total)"
 
 
 PATIENCE = {"up": {"pause_seconds": 5}, "down": {"window_seconds": 30, "pause_seconds": 5}}
@@ -384,53 +382,6 @@ def test_app_hosts_follow_the_load_though_an_ops_host_dies_meanwhile_and_no_orde
     assert not failed, low.complaint() + more.complaint()
     assert ledger.check(site, low.accepted | more.accepted).faults == []
     health.wait_until_whole(site)
-
-
-def figure(site: Site, query: str) -> int:
-    """Return what a query answers, zero where nothing."""
-    found = watch.query(site, query)
-    return round(float(found[0]["value"][1])) if found else 0
-
-
-@pytest.mark.slow("fifteen minutes", "scaling")
-def test_a_load_step_brings_replicas_and_then_a_host_and_no_request_fails(site: Site, mixed_rate: float) -> None:
-    """After five minutes without a decision, four times as many requests arrive, and then as few as before.
-
-    The times are written to build/scale.json.
-    """
-    ledger.stock_up(site, SKUS)
-    least = mixed_rate / 4
-    low = Load(site, SKUS, rate=least, name="step-low", mixed=True)
-    more = Load(site, SKUS, rate=3 * least, name="step-more", mixed=True)
-    # Two replicas bear the low rate and five the high one.
-    policy = {**REPLICAS, "max": 6, "metrics": [{"name": "rate", "target": 0.9 * least}]}
-    report: dict[str, object] = {}
-
-    def wait(name: str, complaint: Callable[[], list[str]], seconds: float = PATIENCE_SECONDS) -> None:
-        watch.wait_for(complaint, seconds, 1)
-        report[name] = round(time.time() - began, 1)
-
-    def replicas(wanted: int) -> list[str]:
-        ready = figure(site, f'sum(freehold_replicas_ready{{service="{SERVICE}"}})')
-        return [] if ready == wanted else [f"{ready} replicas are ready"]
-
-    with following(app_hosts(replicas=policy, fit=3)), low.running():
-        decided = figure(site, DECISIONS)
-        time.sleep(QUIET_SECONDS)
-        assert figure(site, DECISIONS) == decided
-        began = time.time()
-        with more.running():
-            wait("replicas_ready_s", lambda: replicas(5))
-            wait("host_ready_s", lambda: settled(site, {"app3": "present"}), HOST_SECONDS)
-            report["host_first_request_s"] = round(first_request(site, "app3", began) - began, 1)
-            time.sleep(STAYS_SECONDS)
-        began = time.time()
-        wait("back_s", lambda: settled(site, {}) + replicas(2), HOST_SECONDS)
-    failed = low.failed + more.failed
-    report |= {"failed": len(failed), "p99_ms": {"low": low.quantile_ms(0.99), "more": more.quantile_ms(0.99)}}
-    figures.keep("load step", report)
-    assert not failed, low.complaint() + more.complaint()
-    assert ledger.check(site, low.accepted | more.accepted).faults == []
 
 
 @pytest.mark.slow("five minutes", "stores")

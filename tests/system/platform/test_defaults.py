@@ -53,7 +53,7 @@ def test_a_deleted_object_is_kept_for_fourteen_days(site: Site) -> None:
     site.ask(host, f"sudo rmdir {newer}")
 
 
-@pytest.mark.slow("a minute", "entries")
+@pytest.mark.slow("a minute", "storage")
 def test_a_converge_stops_before_a_default_quota_would_stop_a_database(site: Site) -> None:
     quotas = {"patroni_default_quota_mb": 1, "swift_default_quota_mb": 1024, "swift_volume_quota_mb": 1024}
     quotas |= {"swift_objects_per_mb": 64, "rabbitmq_queue_quota_mb": 128}

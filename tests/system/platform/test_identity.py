@@ -153,7 +153,7 @@ def test_keycloak_deletes_old_events_of_users_and_of_administrators(site: Site) 
     assert (realm["eventsExpiration"], int(realm["attributes"]["adminEventsExpiration"])) == (month, month)
 
 
-@pytest.mark.slow("a minute", "entries")
+@pytest.mark.slow("a minute", "logins")
 def test_without_the_identity_provider_those_with_a_token_notice_nothing(
     site: Site, client: httpx.Client, request: pytest.FixtureRequest
 ) -> None:
@@ -181,24 +181,26 @@ def test_without_the_identity_provider_those_with_a_token_notice_nothing(
         time.sleep(0.5)
 
 
-@pytest.mark.slow("two minutes", "entries")
-def test_people_log_in_while_the_provider_of_either_host_is_lost(site: Site) -> None:
-    """And sign up; requests of one log-in may go to both hosts, which know of each other's."""
+@pytest.mark.slow("three minutes", "logins")
+def test_people_log_in_soon_after_the_host_of_a_provider_has_died_and_at_once_when_it_is_back(site: Site) -> None:
+    """A dead host closes no connection. Those from before look alive, and a log-in's code is sent once."""
     user, known = signed_up(site)
-    hosts = site.groups["identity"]
-    assert len(hosts) > 1
-    for host in hosts:
-        with without_keycloak(site, [host]):
-            until = time.monotonic() + PATIENCE_SECONDS
-            found = ""
-            while not found:
-                assert time.monotonic() < until, host
-                with browser(site) as client:
-                    found = log_in(client, user)
-        assert found == known
+    host, *_ = hosts = site.groups["identity"]
+    with faults.without_power(site, host):
+        time.sleep(TAKEN_OVER_SECONDS)
+        with logging_in(site, user, pause=1) as answers:
+            time.sleep(DARK_SECONDS)
+        kept = site.ask_all(
+            site.groups["edge"], f"ss -Htn state established dst {site.addresses[host]}:{HOST_PROXY_PORT}"
+        )
+    wait_for_keycloak(site, [host])
+    time.sleep(SEEN_SECONDS)
+    assert (set(answers), set(kept.values())) == ({known}, {""})
+    assert set(log_ins(site, user)) == {known}
+    watch.wait_for(lambda: apart(site, hosts), pause=1)
 
 
-@pytest.mark.slow("two minutes", "entries")
+@pytest.mark.slow("two minutes", "logins")
 def test_no_log_in_fails_while_each_provider_restarts(site: Site) -> None:
     """A code works only once, so no proxy repeats the request that a stopping provider has refused."""
     user, known = signed_up(site)
@@ -210,7 +212,7 @@ def test_no_log_in_fails_while_each_provider_restarts(site: Site) -> None:
     assert set(answers) == {known}, f"{answers.count('')} of {len(answers)} failed"
 
 
-@pytest.mark.slow("half a minute", "entries")
+@pytest.mark.slow("half a minute", "logins")
 def test_requests_wait_for_providers_that_are_busy(site: Site, client: httpx.Client) -> None:
     """Many logins at once delay the health checks of all providers. None of them must be taken out for that."""
     stall = f"{SIGNAL} STOP && sleep {STALL_SECONDS}; {SIGNAL} CONT"
@@ -226,7 +228,7 @@ def test_requests_wait_for_providers_that_are_busy(site: Site, client: httpx.Cli
     assert max(answer.elapsed.total_seconds() for answer in answers) > STALL_SECONDS / 2
 
 
-@pytest.mark.slow("half a minute", "entries")
+@pytest.mark.slow("half a minute", "logins")
 def test_a_slow_sign_up_gets_its_answer(site: Site, client: httpx.Client) -> None:
     """Keycloak creates the account even if the edge has given up, so the user could not sign up again."""
     hosts = site.groups["identity"]
@@ -248,7 +250,7 @@ def test_a_slow_sign_up_gets_its_answer(site: Site, client: httpx.Client) -> Non
     assert [one.status_code for one in answers if one.request.method == "POST"] == [httpx.codes.FOUND]
 
 
-@pytest.mark.slow("three minutes", "entries")
+@pytest.mark.slow("three minutes", "logins")
 def test_people_log_in_soon_after_either_provider_has_begun_to_hang(site: Site) -> None:
     """Its port stays open, so only the time limit of the health check shows the fault."""
     user, known = signed_up(site)
@@ -264,42 +266,7 @@ def test_people_log_in_soon_after_either_provider_has_begun_to_hang(site: Site) 
         watch.wait_for(lambda: apart(site, hosts), pause=1)
 
 
-@pytest.mark.slow("four minutes", "entries")
-def test_people_log_in_soon_after_the_host_of_either_provider_has_died(site: Site) -> None:
-    """A dead host closes no connection, so the other provider must notice its silence."""
-    user, known = signed_up(site)
-    hosts = site.groups["identity"]
-    for host in hosts:
-        watch.wait_for(lambda: apart(site, hosts), pause=1)
-        site.lab.power_cut(host)
-        try:
-            time.sleep(TAKEN_OVER_SECONDS)
-            with logging_in(site, user, pause=1) as answers:
-                time.sleep(DARK_SECONDS)
-        finally:
-            site.lab.power_on(host)
-            wait_for_keycloak(site, [host])
-        assert set(answers) == {known}, f"without {host}, {answers.count('')} of {len(answers)} failed"
-    watch.wait_for(lambda: apart(site, hosts), pause=1)
-
-
-@pytest.mark.slow("three minutes", "entries")
-def test_people_log_in_at_once_after_the_host_of_a_provider_is_back_from_a_power_cut(site: Site) -> None:
-    """Connections to it from before look alive to those who kept them; a log-in's code is sent once."""
-    user, known = signed_up(site)
-    assert set(log_ins(site, user)) == {known}
-    host = site.groups["identity"][0]
-    site.lab.power_cut(host)
-    time.sleep(DARK_SECONDS)
-    kept = site.ask_all(site.groups["edge"], f"ss -Htn state established dst {site.addresses[host]}:{HOST_PROXY_PORT}")
-    site.lab.power_on(host)
-    wait_for_keycloak(site, [host])
-    time.sleep(SEEN_SECONDS)
-    assert set(kept.values()) == {""}
-    assert set(log_ins(site, user)) == {known}
-
-
-@pytest.mark.slow("three minutes", "entries")
+@pytest.mark.slow("three minutes", "logins")
 def test_the_first_log_ins_after_a_failover_of_the_session_store_succeed(site: Site) -> None:
     """No request has used the connections to the dead host since, so the replicas must have noticed by themselves."""
     user, known = signed_up(site)

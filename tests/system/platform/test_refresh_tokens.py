@@ -16,7 +16,7 @@ from tests.support.site import Site
 CLIENT = "orders-web"
 RETRIES = 3
 
-pytestmark = pytest.mark.slow("half a minute", "entries")
+pytestmark = pytest.mark.slow("half a minute", "logins")
 
 
 class Service:

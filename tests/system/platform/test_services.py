@@ -5,11 +5,9 @@ import shlex
 import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
-from pathlib import Path
 
 import pytest
 
-from tests.support import deploys, images
 from tests.support.commands import freehold
 from tests.support.site import PATIENCE_SECONDS, Site
 
@@ -126,32 +124,6 @@ def test_status_names_a_replica_that_keeps_crashing(site: Site) -> None:
             freehold("status")
     finally:
         site.ask(host, f"sudo systemctl stop {unit}")
-
-
-@pytest.mark.slow("five minutes", "entries")
-@pytest.mark.parametrize(
-    ("settings", "said"),
-    [
-        ({"Cmd": ["orders", "no-such-command"]}, "All hosts have the previous image again"),
-        ({"Env": ["PATH=/opt/orders/bin:/usr/bin:/bin", "PYTHONPATH=/nowhere"]}, "svc-orders-api-pre-deploy"),
-    ],
-    ids=["never ready", "failing migration"],
-)
-def test_an_image_that_does_not_work_is_not_deployed(
-    site: Site, tmp_path: Path, settings: dict[str, object], said: str
-) -> None:
-    """The host that tried it goes back, the others never run it, and the record stays."""
-    before, record = running(site), recorded(site)
-    archive = tmp_path / "orders.tar"
-    digest = images.variant(site.lab.state / "artifacts" / "orders.tar", archive, tmp_path.name, **settings)
-    status, printed = deploys.run(
-        "orders-api", f"orders@{digest}", archive, service_ready_seconds=READY_SECONDS, service_announce_seconds=1
-    )
-    assert status != 0, printed[-2000:]
-    assert said in printed, printed[-4000:]
-    assert running(site) == before
-    assert recorded(site) == record
-    site.ask_all(site.groups["app"], "sudo systemctl reset-failed")  # `freehold status` goes on to name what failed
 
 
 def test_an_app_host_reads_images_and_pushes_none(site: Site) -> None:

@@ -19,7 +19,7 @@ def topics(name):
     return re.findall(r'mark\.slow\(\s*"[^"]*",\s*"([^"]*)"', (ROOT / name).read_text("utf-8"))
 
 
-def test_make_test_collects_every_file():
+def test_a_target_collects_every_file():
     assert (
         outside([*(one for group in testing.LAB_FREE.values() for one in group), *testing.IN_LAB, "tests/smoke"]) == []
     )
@@ -28,7 +28,7 @@ def test_make_test_collects_every_file():
 def test_a_suite_collects_every_slow_test():
     assert [name for name in outside(full.FOLDERS) if topics(name)] == []
     named = {topic for name in testing.tracked("tests/*.py") for topic in topics(name)}
-    assert sorted(named - {"upgrade"} | {"app", "roles", *suites.RELEASES}) == sorted(suites.SUITE_OF)
+    assert sorted(named - {"upgrade"} | {"app", "roles", "platform", *suites.RELEASES}) == sorted(suites.SUITE_OF)
     assert not suites.SUITES.keys() & suites.SUITE_OF.keys(), "a suite hides the topic of the same name"
     assert json.loads(full.RECORD.read_text("utf-8")).keys() == suites.SUITE_OF.keys()
 
