@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from ..processes import FailedError, ending
+from ..upgrade.volume_password import VolumePassword
 
 NO_REPOSITORY, WRONG_PASSWORD = 10, 12
 # A file that is deleted during a backup cannot be read.
@@ -49,11 +50,11 @@ class Snapshot:
 
 
 class Bucket:
-    """The repository. The file `protected` exists once this host has seen that only the password opens it."""
+    """The repository. `protected` is the file of its migration."""
 
     def __init__(self, settings: dict[str, Any], protected: Path) -> None:
         self._password: str = settings.get("password", "")
-        self._protected = protected
+        self.migration = VolumePassword(self._password, protected)
         self._environment = {
             "PATH": os.defpath,
             "RESTIC_REPOSITORY": f"s3:{settings['storage']}/{settings['bucket']}",
@@ -64,21 +65,13 @@ class Bucket:
             "TMPDIR": "/var/tmp",  # noqa: S108
         }
 
-    @property
-    def may_lack_password(self) -> bool:
-        """Return whether `claim` has yet to make sure that the repository needs the password."""
-        return bool(self._password) and not self._protected.exists()
-
     def _restic(self, *words: str, cwd: Path = Path("/"), seconds: float | None = None, is_urgent: bool = False) -> str:
-        # Another process can set the password between two attempts. Once it is set, a repository without one is not
-        # ours: somebody with the bucket's key could have put it there, to read the next backup.
-        for password in (self._password, *(("", self._password) if self.may_lack_password else ())):
+        for password in self.migration.attempts():
             with suppress(WrongPasswordError):
                 return self._with(password, *words, cwd=cwd, seconds=seconds, is_urgent=is_urgent)
         raise FailedError(
             f"restic {words[0]}: the password does not open the backups. It follows from the first backup_passphrase, "
-            "so the vault needs that one at the end of backup_passphrases_previous. If you have filled the bucket with "
-            f"backups that have no password, delete {self._protected}."
+            f"so the vault needs that one at the end of backup_passphrases_previous. {self.migration.advice()}"
         )
 
     def _with(
@@ -138,13 +131,7 @@ class Bucket:
     def claim(self) -> None:
         """Remove the locks of interrupted runs, and set the password. Only the host that has the volume may do this."""
         self._restic("unlock", "--remove-all", is_urgent=True)
-        if self.may_lack_password:
-            if not self._key_of(self._password):
-                self._with("", "key", "add", "--new-password-file=/dev/stdin")
-            # Only the new key removes an old one, so one of them works after any interruption.
-            while key := self._key_of(""):
-                self._with(self._password, "key", "remove", key)
-            self._protected.touch()
+        self.migration.apply(self._with, self._key_of)
 
     def repair(self) -> None:
         """Let later backups not rely on data that is missing, as in a copy of the bucket that was interrupted."""

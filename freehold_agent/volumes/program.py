@@ -299,7 +299,7 @@ def open_(name: str, force: str = "") -> None:
             else:
                 _fetch(volume, snapshots, is_forced=bool(force))
             volume.open()
-    elif volume.bucket.may_lack_password:
+    elif volume.bucket.migration.is_due:
         with volume.locked():
             volume.bucket.claim()
         print(f"set the password of the backups of the volume {name}")

@@ -69,6 +69,7 @@ def project(site: Site) -> Iterator[None]:
     assert guestbook.sign(site, "second") > guests
     assert guestbook.starts(site)[: len(starts)] == starts
     assert in_valkey(site, "get('kept')") == "from before"
+    assert "protected" in str(site.ask_all(site.groups["app"], "sudo sh -c 'ls /var/lib/freehold-volumes/*'"))
 
 
 @pytest.mark.usefixtures("project")

@@ -79,7 +79,7 @@ class Passwords(unittest.TestCase):
             else:
                 break
         assert runs > 4
-        assert not Spare(folder, self.password).may_lack_password
+        assert not Spare(folder, self.password).migration.is_due
         self.refuses(Spare(folder, ""))
         self.restores(folder, "first")
 
