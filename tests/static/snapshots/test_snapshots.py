@@ -20,8 +20,8 @@ from tests.static.snapshots.cases import CASES, HERE, OWN, SHIPPED
 
 UPDATE, OTHER_FOLDER = "FREEHOLD_UPDATE_SNAPSHOTS", os.environ.get("FREEHOLD_SNAPSHOTS")
 EXPECTED = Path(OTHER_FOLDER or HERE / "expected")
-# Python computes most of these. The files of other roles would only repeat their templates.
-STORED = [f"lab-three/{role}.txt" for role in ("firewall", "haproxy", "host_proxy", "service")]
+# These follow from the entries of services. The files of other roles would mostly repeat their templates.
+STORED = [f"lab-three/{role}.txt" for role in ("firewall", "host_proxy", "service")]
 
 
 @pytest.fixture(scope="module")

@@ -13,9 +13,6 @@ from tests.support.site import PATIENCE_SECONDS, Site
 
 LAYERS = "/var/lib/containers/storage/overlay-layers/layers.json"
 UNIT = "svc-orders-api@1.service"
-RECORD = "/freehold/services/orders-api/image"
-# Of an image that never will be; the one before, which comes back, has as long.
-READY_SECONDS = 40
 # An address on the Internet and that of a cloud's metadata service. During the test, a host of the lab has both, so no
 # packet leaves the lab.
 PUBLIC, METADATA = "1.2.3.4", "169.254.169.254"
@@ -29,16 +26,6 @@ def running(site: Site) -> dict[str, str]:
         ready = site.ask(host, "curl -s -o /dev/null -w '%{http_code}' http://10.89.1.11:8000/readyz || true").strip()
         shown[host] = image if ready == "200" else f"not ready: {ready}"
     return shown
-
-
-def recorded(site: Site) -> str:
-    """Return the image that etcd's record names for the API."""
-    pki = "/etc/freehold/pki"
-    files = f"ETCDCTL_CACERT={pki}/ca.crt ETCDCTL_CERT={pki}/etcd.crt ETCDCTL_KEY={pki}/etcd.key"
-    host = site.groups["etcd"][0]
-    command = f"read -r login; sudo env {files} ETCDCTL_USER=deploy:$login etcdctl --endpoints "
-    command += f"https://{site.addresses[host]}:2379 get --print-value-only {RECORD}"
-    return site.ask(host, command, stdin=f"{site.secret('etcd_deploy_password')}\n").strip()
 
 
 def test_no_container_has_a_copy_of_its_image(site: Site) -> None:

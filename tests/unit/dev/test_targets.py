@@ -29,7 +29,7 @@ def test_a_suite_collects_every_slow_test():
     assert [name for name in outside(full.FOLDERS) if topics(name)] == []
     named = {topic for name in testing.tracked("tests/*.py") for topic in topics(name)}
     assert sorted(named - {"upgrade"} | {"app", "roles", "platform", *suites.RELEASES}) == sorted(suites.SUITE_OF)
-    assert not suites.SUITES.keys() & suites.SUITE_OF.keys(), "a suite hides the topic of the same name"
+    assert all(topic in suites.topics(topic) for topic in suites.SUITE_OF), "a suite hides the topic of the same name"
     assert json.loads(full.RECORD.read_text("utf-8")).keys() == suites.SUITE_OF.keys()
 
 
