@@ -157,7 +157,7 @@ def test_security_groups_let_in_what_the_access_matrix_names_and_nothing_else(ac
                 ports = [112] if vrrp else range(rule["FromPort"], rule["ToPort"] + 1)
                 reached.setdefault(group["GroupName"], {}).setdefault(source, set()).update(ports)
     assert reached["freehold-aws-edge"] == {
-        "0.0.0.0/0": {80, 443},
+        "0.0.0.0/0": {80, 443, 7443},
         "10.40.16.0/20": {22},
         "freehold-aws-app": {8409},
         "freehold-aws-edge": {112, 8407, 8408},

@@ -98,7 +98,7 @@ def test_app_hosts_reach_the_internet_and_only_the_edge_is_open_to_it(account: A
         for rule in group["IpPermissions"]
         if "0.0.0.0/0" in [each["CidrIp"] for each in rule["IpRanges"]]
     }
-    assert opened == {("edge", 80), ("edge", 443)}
+    assert opened == {("edge", 80), ("edge", 443), ("edge", 7443)}
 
 
 def test_ssh_reaches_the_controller_through_the_endpoint_and_the_hosts_from_there(account: Account) -> None:
