@@ -31,7 +31,7 @@ VARIABLES = {
     "keepalived_claim": "hetzner",
     "ansible_managed": "",
     "__keepalived_network": {"interface": "eth0"},
-    "__keepalived_majority_file": "/agent/edge/majority.py",
+    "__keepalived_majority_file": "/majority.py",
     "__keepalived_claim": "/hosts/claim",  # CLAIM instead of the real program
     "__keepalived_silent": f"{HERE}/silent",
     "__keepalived_voters_file": f"{HERE}/voters.json",

@@ -13,7 +13,7 @@ from freehold.lab import images
 from freehold.lab.podman import podman
 from tests import ROOT
 from tests.integration.containers.edge_network import PACKAGES, ZONE, EdgeNetwork
-from tests.support import watch
+from tests.support import agent, watch
 
 pytestmark = pytest.mark.slow("seven minutes", "programs")
 
@@ -30,7 +30,7 @@ def network(tmp_path: Path) -> Iterator[Network]:
     volumes = [
         f"--volume={tmp_path}:/hosts",
         f"--volume={ROOT}/roles:/roles:ro",
-        f"--volume={ROOT}/freehold_agent:/agent:ro",
+        f"--volume={agent.installed('edge.majority')}:/majority.py:ro",
     ]
     podman("run", "--detach", f"--name={name}", *options, *volumes, image, "sleep", "infinity")
     yield lambda edge, data: EdgeNetwork(name, tmp_path, edge, data)
