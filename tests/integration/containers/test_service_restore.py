@@ -31,10 +31,10 @@ Freehold = Callable[..., tuple[int, str]]
 # The longest name that a need can have.
 NAME = "my-shop-" + "x" * 32
 OWNER = f"{NAME}_owner"
-ENTRY = {"name": NAME, "need": NAME, "owner": OWNER, "users": [NAME], "extensions": ["earthdistance"]}
+ENTRY = {"name": NAME, "owner": OWNER, "users": [NAME], "extensions": ["earthdistance"]}
 OTHER = {"name": "blog", "need": "blog", "owner": "blog_owner", "users": ["blog"], "extensions": []}
 NEEDS = {
-    "databases": [ENTRY | {"trusted": ["shop"], "owner_connections": 5}, OTHER],
+    "databases": [ENTRY | {"need": NAME, "trusted": ["shop"], "owner_connections": 5}, OTHER],
     "used_by": {"postgres": {NAME: ["shop", "shop-worker"], "blog": ["blog"]}},
     "external": [{"service": "crm", "kind": "postgres"}],
 }
