@@ -48,13 +48,22 @@ def _in_empty_lab(topic: str, current: Phase) -> Result:
         return run_checks([pytest(topic, FOLDERS, env | {TOPIC: topic})], current)
 
 
+def _programs(current: Phase) -> Result:
+    """Run the scenarios of the certificates next to the others. They mostly wait, and take as long as all of those."""
+    waiting = "tests/integration/containers/test_shared_certificate.py"
+    with testing.lab("test", current) as env:
+        parts = {"certificates": [waiting], "programs": [f"--ignore={waiting}", *FOLDERS]}
+        return run_checks([pytest(name, one, env | {TOPIC: "programs"}) for name, one in parts.items()], current)
+
+
 # The topics that need no running platform from here, and how each runs.
 ALONE: dict[str, Callable[[Phase], Result]] = {
     "app": partial(testing.app, everything=True),
     "roles": partial(testing.roles, everything=True),
+    "programs": _programs,
     **{topic: partial(_upgrade, release) for topic, release in suites.RELEASES.items()},
     **{one: partial(_without_lab, one) for one in ("aws-nine", "aws-three", "package", "arm", "vm")},
-    **{one: partial(_in_empty_lab, one) for one in ("containers", "programs", "vm-host", *suites.topics("rented"))},
+    **{one: partial(_in_empty_lab, one) for one in ("containers", "vm-host", *suites.topics("rented"))},
 }
 
 
