@@ -16,7 +16,8 @@ from tests.system.services.declared import Declared, opened
 def subjects(request: pytest.FixtureRequest) -> list[ModuleType]:
     """Return the selected files of this folder."""
     here = Path(__file__).parent
-    return list(dict.fromkeys(item.module for item in request.session.items if item.path.parent == here))
+    tests = (one for one in request.session.items if isinstance(one, pytest.Function))
+    return list(dict.fromkeys(one.module for one in tests if one.path.parent == here))
 
 
 @pytest.fixture(scope="package", autouse=True)

@@ -93,7 +93,7 @@ def running(site: Site) -> set[str]:
 def number(site: Site) -> str:
     record = json.loads((site.lab.state / service_numbers.FILE).read_bytes())
     (found,) = (number for number, name in record.items() if name == NAME)
-    return found
+    return str(found)
 
 
 def test_a_tag_is_resolved_when_it_is_deployed(site: Site, vendor: Vendor) -> None:
