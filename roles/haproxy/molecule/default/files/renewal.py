@@ -14,7 +14,8 @@ import time
 import urllib.request
 from pathlib import Path
 
-SECONDS = 120
+# The other edge host may first try for 100 s to reach its authority.
+SECONDS = 300
 ADDRESS, *NAMES = sys.argv[1:]
 
 

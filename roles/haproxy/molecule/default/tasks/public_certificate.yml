@@ -64,13 +64,14 @@
         haproxy_acme_directory: https://localhost:14001/dir
         haproxy_acme_names: [shop.example.com]
 
+    # acme.sh tries for 100 s, and the other edge host may have its turn first.
     - name: Wait until this failed and the agent pauses
       ansible.builtin.command: journalctl --unit=public-certificate --invocation=0
       changed_when: false
       register: haproxy_refused
       until: "'The order failed' in haproxy_refused.stdout"
       retries: 60
-      delay: 1
+      delay: 5
 
     - name: Let HAProxy have a public certificate
       ansible.builtin.include_role:
