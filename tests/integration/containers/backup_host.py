@@ -13,8 +13,8 @@ import jinja2
 from freehold.lab import images
 from freehold.lab.podman import podman
 from tests import ROOT
+from tests.integration.s3_storage import SECRET, Storage
 from tests.support import agent, plugins
-from tests.support.s3_storage import SECRET, Storage
 
 ROLE, CONFIG = ROOT / "roles/backup", "/etc/freehold/backup"
 PROGRAMS, DATA = "/usr/lib/postgresql/17/bin", "/var/lib/postgresql/17/main"

@@ -8,10 +8,10 @@ import pytest
 from freehold.lab.machine import LabError
 from freehold.operations.backup import recovery
 from freehold.operations.backup.recovery_sheet import Sheet
+from tests.integration import s3_storage
 from tests.integration.containers import backup_host
 from tests.integration.containers.backup_host import DATA, PROGRAMS, Host
-from tests.support import s3_storage
-from tests.support.s3_storage import BUCKET, FOLDER, Storage, aws_policy
+from tests.integration.s3_storage import BUCKET, FOLDER, Storage, aws_policy
 
 pytestmark = pytest.mark.slow("ten minutes", "programs")
 RCLONE = "freehold-backup rclone"

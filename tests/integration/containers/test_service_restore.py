@@ -21,9 +21,9 @@ from freehold.connect import playbooks, ssh
 from freehold.lab.machine import LabError
 from freehold.model.needs.postgres import member_databases
 from tests import ROOT
+from tests.integration import s3_storage
 from tests.integration.containers import backup_host
 from tests.integration.containers.backup_host import DATA, PROGRAMS, Host
-from tests.support import s3_storage
 
 pytestmark = pytest.mark.slow("four minutes", "programs")
 Freehold = Callable[..., tuple[int, str]]

@@ -17,10 +17,11 @@ import yaml
 
 from freehold.lab import Lab
 from freehold.lab.hosts import HostSpec
+from tests.integration import s3_storage
+from tests.integration.s3_storage import BUCKET, HOSTS, Storage
 from tests.integration.servers.controller import ANSWERS, MEMORY_MB, Controller
 from tests.integration.servers.provider import Provider
-from tests.support import buckets, openbao, s3_storage, watch
-from tests.support.s3_storage import BUCKET, HOSTS, Storage
+from tests.support import buckets, openbao, watch
 
 OBJECTS = {"plain.txt": b"plain", "a folder/Größe 1+1 %41?.txt": b"odd", "large": bytes(range(256)) * 40000}
 # As docs/operate/recovery.md promises.

@@ -4,12 +4,13 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.support import buckets, mail_relay
+from tests.support import buckets
 from tests.support.certificates import certify
-from tests.support.mail_relay import PASSWORD, USER, Mails
 from tests.support.needs import inside
 from tests.support.site import HostError, Site
+from tests.system.services import mail_relay
 from tests.system.services.declared import IDLE, Declared
+from tests.system.services.mail_relay import PASSWORD, USER, Mails
 
 pytestmark = pytest.mark.slow("a minute", "services")
 

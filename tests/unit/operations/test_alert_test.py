@@ -6,9 +6,9 @@ import pytest
 
 from freehold.errors import UserError, WrongValueError
 from freehold.operations.init.alert_test import Mail, receiver, send
-from tests.support import mail_relay
 from tests.support.certificates import certify
-from tests.support.mail_relay import PASSWORD, USER
+from tests.system.services import mail_relay
+from tests.system.services.mail_relay import PASSWORD, USER
 
 TEAM = "ops@example.com"
 
