@@ -51,7 +51,8 @@
             msg: >-
               canary needs a service with `routes`, whose requests the edges can share out (service is
               `{{ service | default('') }}`). Name such a service, or leave canary out.
-          - that: not canary | default(false) | bool or __deploy_webs | selectattr('singleton') | length == 0
+          - that: not canary | default(false) | bool or not __deploy_webs
+              or __deploy_webs | rejectattr('singleton') | length > 0
             msg: >-
               canary compares hosts, but a singleton runs on only one (service is `{{ service | default('') }}`). Leave
               canary out.

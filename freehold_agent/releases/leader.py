@@ -192,9 +192,12 @@ class Leader:
         if not (names := [name for name in routed if name in changed or not changed]):
             self._say("note", "no service with routes has a new image, so there is no canary")
             return None
-        for name in names:
-            if name in (*self._config["singletons"], *self._config["keep_files"]) or len(self._hosts[name]) <= 1:
-                raise FailedError(f"A canary compares hosts, but {name} runs on only one. Leave canary out.")
+        single = {*self._config["singletons"], *self._config["keep_files"]}
+        alone = [name for name in names if name in single or len(self._hosts[name]) <= 1]
+        names = [name for name in names if name not in alone]
+        # If another service tries its image, it follows like a worker.
+        if untried := [name for name in alone if self._images[name] not in map(self._images.get, names)]:
+            raise FailedError(f"A canary compares hosts, but {untried[0]} runs on only one. Leave canary out.")
         if not (hosts := set.intersection(*(set(self._hosts[name]) for name in names))):
             raise FailedError(f"A canary needs a host that runs all of {', '.join(names)}. Leave canary out.")
         return Canary(self._config, names, min(hosts), self._look)

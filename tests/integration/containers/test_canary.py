@@ -239,6 +239,8 @@ def test_a_canary_does_not_compare_an_image_with_itself(hosts: Hosts) -> None:
 def test_what_cannot_be_compared_changes_no_host(hosts: Hosts) -> None:
     assert "needs a service with `routes`" in hosts.release("new", stages=[{"worker": "new"}])
     assert "web runs on only one" in hosts.release("new", hosts=["a"])
+    hosts.configure(singletons=["blog"])
+    assert "blog runs on only one" in hosts.release("new", stages=[{"web": "new", "blog": "another"}])
     assert hosts.steps == []
     edges = json.loads((hosts.folder / "leader.json").read_bytes())["edges"]
     with socket.socket() as closed:
