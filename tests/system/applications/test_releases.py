@@ -247,7 +247,9 @@ def test_a_broken_and_a_stopped_service_hold_up_no_update(hello: Project) -> Non
     breaks = f"echo API_TOKEN=wrong | sudo tee -a {settings} && sudo systemctl restart svc-hello-pool@1; true"
     site.ask_all(site.groups["app"], breaks)
     for words in (["drain", host], ["resume"]):
-        assert "Everything else is done, but these services have failed: hello-pool." in run(*words, status=1)
+        said = run(*words, status=1)
+        assert "Everything else is done, but these services have failed: hello-pool." in said
+        assert "hello-web is stopped. To start it" in said
     site.ask_all(site.groups["app"], f"sudo sed -i /API_TOKEN=wrong/d {settings}")
     run("start", "hello")
     health.wait_until_whole(site)
