@@ -33,14 +33,14 @@ def pytest_configure() -> None:
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     """Skip slow tests and name their topic of `make test-full`. In a topic, run only its slow tests."""
     if topic := os.environ.get("FREEHOLD_PART"):
-        chosen = {item: (mark := item.get_closest_marker("slow")) and mark.args[1] == topic for item in items}
+        chosen = {item: (mark := item.get_closest_marker("slow")) and topic in mark.args[1:] for item in items}
         config.hook.pytest_deselected(items=[item for item in items if not chosen[item]])
         items[:] = [item for item in items if chosen[item]]
     elif not os.environ.get("FREEHOLD_FULL"):
         for item in items:
             if mark := item.get_closest_marker("slow"):
-                minutes, name = mark.args
-                item.add_marker(pytest.mark.skip(reason=f"takes {minutes}: make test-full PART={name}"))
+                minutes, *names = mark.args
+                item.add_marker(pytest.mark.skip(reason=f"takes {minutes}: make test-full PART={','.join(names)}"))
 
 
 @pytest.fixture(scope="session")

@@ -24,7 +24,7 @@ FOLDERS = ["tests/integration", *testing.IN_LAB]
 # The topic `platform` has the quick tests of a running platform that `make test` leaves out.
 UNMARKED = [*testing.QUICK, f"--ignore={testing.MAIN_PATH[0]}", *testing.IN_LAB]
 PROGRAMS = {
-    "services": {"npm": "npm"},
+    "needs": {"npm": "npm"},
     "servers-dns": {"/usr/share/doc/libnss-wrapper": "libnss-wrapper", "curl": "curl"},
     "routed-network": {"wirefilter": "vde-wirefilter", "vde_plug": "vdeplug"},
     "arm": {**prerequisites.IMAGE, "qemu-aarch64-static": "qemu-user-static"},

@@ -16,7 +16,9 @@ RELEASES = {f"from-{commit}": commit for commit in ("2688d7d7", "5730d212", "fe0
 FULL = {
     "components": Suite("The order service, each role and programs, alone", ("app", "roles", "containers", "programs")),
     "deploys": Suite("Compose projects and their releases", ("applications", "habits", "releases", "tutorial")),
-    "features": Suite("Each component, every need, and the edge with everything on", ("platform", "services", "edge")),
+    "features": Suite(
+        "Each component, every need, and the edge with everything on", ("platform", "needs", "kinds", "edge")
+    ),
     "maintenance": Suite(
         "Restarts, updates, new secrets and PostgreSQL", ("drills", "updates", "rotation", "postgres")
     ),

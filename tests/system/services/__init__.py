@@ -1,1 +1,1 @@
-"""Services with every kind of need and of entry, on one platform. Each event happens once, in the last file."""
+"""Services with every need, and of every kind. These are two topics, because together they overload two cores."""

@@ -23,7 +23,7 @@ def subjects(request: pytest.FixtureRequest) -> list[ModuleType]:
 @pytest.fixture(scope="package", autouse=True)
 def declared(site: Site, subjects: list[ModuleType], tmp_path_factory: pytest.TempPathFactory) -> Iterator[Declared]:
     with opened(site, tmp_path_factory.mktemp("services")) as found:
-        for subject in subjects:
+        for subject in (one for one in subjects if hasattr(one, "declare")):
             subject.declare(found)
         found.apply()
         yield found

@@ -24,7 +24,7 @@ from tests.support.second_factor import Authenticator
 from tests.support.site import PATIENCE_SECONDS, Site
 from tests.system.services.declared import PROGRAMS, Declared
 
-pytestmark = pytest.mark.slow("three minutes", "services")
+pytestmark = pytest.mark.slow("three minutes", "needs")
 
 PROGRAM = PROGRAMS / "access.py"
 NEEDS = {"postgres": {"connections": 2}, "rabbitmq": {}, "bucket": {}, "valkey": {"cluster": True}}

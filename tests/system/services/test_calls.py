@@ -18,7 +18,7 @@ from tests.support.commands import freehold
 from tests.support.needs import asked
 from tests.system.services.declared import PROGRAMS
 
-pytestmark = pytest.mark.slow("two minutes", "services")
+pytestmark = pytest.mark.slow("two minutes", "kinds")
 
 PROGRAM = {"calls.py": PROGRAMS / "calls.py"}
 FAILOVER_SECONDS = 30
@@ -103,7 +103,7 @@ def last_pause(site):
     return began - ended
 
 
-def run_singletons_on(site, host):
+def lead_on(site, host):
     """The other hosts do not renew their locks for a while."""
 
     def elsewhere():
@@ -210,7 +210,7 @@ def during_change(declared):
 
 def during_cut_off(declared, loss):
     """The worker is dead before it starts elsewhere."""
-    site = declared.site
+    lead_on(site := declared.site, loss.host)
     yield
     watch.wait_for(lambda: [] if set(hosts_of(site, "solo")) - {loss.host} else ["it has not moved"], pause=1)
     yield

@@ -29,7 +29,7 @@ from tests.system.services import application
 from tests.system.services.application import NAME
 from tests.system.services.declared import Declared
 
-pytestmark = pytest.mark.slow("three minutes", "services")
+pytestmark = pytest.mark.slow("three minutes", "needs")
 
 TEXT = "text"  # also valid Base64
 PAGE, PROFILE = f"/notes/encrypted/{TEXT}", "/v1/me/profile"

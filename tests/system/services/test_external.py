@@ -12,7 +12,7 @@ from tests.system.services import mail_relay
 from tests.system.services.declared import IDLE, Declared
 from tests.system.services.mail_relay import PASSWORD, USER, Mails
 
-pytestmark = pytest.mark.slow("a minute", "services")
+pytestmark = pytest.mark.slow("a minute", "needs")
 
 NAME, OTHER = "outside", "orders-api"
 

@@ -32,7 +32,7 @@ from tests.system.services import application
 from tests.system.services.application import NAME, NUMBER, WORKER
 from tests.system.services.declared import IDLE, Declared
 
-pytestmark = pytest.mark.slow("four minutes", "services")
+pytestmark = pytest.mark.slow("four minutes", "needs")
 
 PLAIN = "plain"
 STARTED = f"systemctl show --property=InvocationID --value svc-{NAME}@1 svc-{WORKER}@1"

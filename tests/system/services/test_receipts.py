@@ -11,7 +11,7 @@ from tests.support.commands import freehold
 from tests.support.site import Site
 from tests.system.services.declared import Declared
 
-pytestmark = pytest.mark.slow("three minutes", "services")
+pytestmark = pytest.mark.slow("three minutes", "needs")
 
 SKU = "RECEIPT-1"
 # Some runs of the task.

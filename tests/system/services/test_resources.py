@@ -13,7 +13,7 @@ from tests.support.site import Site
 from tests.system.platform.test_observability import has_trace, otlp
 from tests.system.services.declared import Declared
 
-pytestmark = pytest.mark.slow("a minute", "services")
+pytestmark = pytest.mark.slow("a minute", "kinds")
 
 SLICE = f"/sys/fs/cgroup/system.slice/{SHARED_SLICE}"
 ENTRY = {

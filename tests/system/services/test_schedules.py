@@ -18,7 +18,7 @@ from tests.support.needs import Loss, asked, eventually, inside
 from tests.support.site import Site
 from tests.system.services.declared import Declared
 
-pytestmark = pytest.mark.slow("four minutes", "services")
+pytestmark = pytest.mark.slow("four minutes", "kinds")
 
 NAME, NIGHTLY, SECONDS = "desk", "nightly", 900
 ODD = """ {{ 7 * 6 }} $HOME %h "a" 'b' \\n #é """

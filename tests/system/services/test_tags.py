@@ -22,7 +22,7 @@ from tests.support.needs import variables_file
 from tests.support.site import Site
 from tests.system.services.declared import IDLE, Declared
 
-pytestmark = pytest.mark.slow("two minutes", "services")
+pytestmark = pytest.mark.slow("two minutes", "kinds")
 
 NAME, REGISTRY = "tagged", "registry.example.com"
 REPOSITORY = f"{REGISTRY}/acme/shop"

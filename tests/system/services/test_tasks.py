@@ -22,7 +22,7 @@ from tests.support.needs import Loss
 from tests.support.site import Site
 from tests.system.services.declared import PROGRAMS, Declared
 
-pytestmark = pytest.mark.slow("six minutes", "services")
+pytestmark = pytest.mark.slow("six minutes", "kinds")
 
 PROGRAM = {"task.py": PROGRAMS / "task.py"}
 TABLE = """import os, psycopg; psycopg.connect(os.environ['DATABASE_URL'], autocommit=True).execute(

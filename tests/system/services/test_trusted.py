@@ -17,7 +17,7 @@ from tests.system.services.application import TRUSTED_DATABASE as DATABASE
 from tests.system.services.application import keeps_its_logins as works
 from tests.system.services.declared import Declared
 
-pytestmark = pytest.mark.slow("two minutes", "services")
+pytestmark = pytest.mark.slow("two minutes", "needs")
 
 GATEWAY = f"10.89.{application.TRUSTED_NUMBER}.1"
 RETURNING = """

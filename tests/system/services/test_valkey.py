@@ -26,7 +26,7 @@ from tests.system.services import application
 from tests.system.services.application import NAME, NUMBER, WORKER
 from tests.system.services.declared import LONG_SECONDS, PROGRAMS, Declared
 
-pytestmark = pytest.mark.slow("six minutes", "services")
+pytestmark = pytest.mark.slow("six minutes", "needs")
 
 NODE = "bull"
 PORT = 17200 + NUMBER

@@ -21,7 +21,7 @@ from tests.support.needs import Loss, asked, deletes, eventually, inside
 from tests.support.site import Site
 from tests.system.services.declared import PROGRAMS, Declared
 
-pytestmark = pytest.mark.slow("five minutes", "services")
+pytestmark = pytest.mark.slow("five minutes", "kinds")
 
 WEB, READER, SCALED, VOLUME = "keeper", "reader", "scaled", "kept"
 HOME, SECONDS = f"/var/lib/freehold-volumes/{VOLUME}", 900

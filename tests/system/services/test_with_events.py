@@ -1,7 +1,8 @@
-"""Each event happens once, and all selected files check it. This file must come last.
+"""Each event happens once in a topic, and all selected files check it. This file must come last.
 
 A file takes part with a generator `during_EVENT`. Its first `yield` lets the event happen. Where something is away for
 a while, the generator continues in that time, and again after a second `yield`, when all is back.
+Its function `lead_on` gives a host what only one host does.
 """
 
 import time
@@ -14,15 +15,9 @@ from tests.support import deploys, faults, hangs, health
 from tests.support.commands import freehold
 from tests.support.needs import WRITABLE_SECONDS, Loss, variables_file
 from tests.system.chaos import power_cuts
-from tests.system.services import application, test_calls, test_valkey
 from tests.system.services.declared import LONG_SECONDS
 
-pytestmark = pytest.mark.slow("twenty minutes", "services")
-
-
-def declare(declared):
-    application.declare(declared)
-    test_calls.declare(declared)
+pytestmark = pytest.mark.slow("twenty minutes", "needs", "kinds")
 
 
 @pytest.fixture
@@ -46,10 +41,10 @@ def checks(declared, subjects, subtests) -> Iterator[Callable[..., Callable[[], 
         yield prepare
 
 
-def gather(site, host):
+def gather(site, subjects, host):
     """Give a host all that only one host does."""
-    test_valkey.lead_on(site, host)
-    test_calls.run_singletons_on(site, host)
+    for subject in (one for one in subjects if hasattr(one, "lead_on")):
+        subject.lead_on(site, host)
     faults.hand_over(site, host)
     assert power_cuts.gather(site) == host
 
@@ -62,7 +57,6 @@ def test_the_inventory_changes(declared, checks):
 
 def test_a_standby_is_cut_off(site, checks):
     host = min(set(site.groups["app"]) - {site.primary(), site.vip_holder()})
-    test_calls.run_singletons_on(site, host)
     check = checks("cut_off", loss := Loss(host, has_vip=False))
     with loss.beginning(hangs.link(site, host, *sorted(set(site.addresses) - {host}))):
         time.sleep(WRITABLE_SECONDS)
@@ -71,10 +65,10 @@ def test_a_standby_is_cut_off(site, checks):
     check()
 
 
-def test_the_leading_host_is_drained(site, checks):
+def test_the_leading_host_is_drained(site, subjects, checks):
     host, started = site.groups["app"][1], "systemctl show --property=InvocationID --value patroni"
     others = [one for one in site.groups["data"] if one != host]
-    gather(site, host)
+    gather(site, subjects, host)
     before, check = site.ask_all(others, started), checks("drain", host)
     try:
         freehold("drain", host, seconds=LONG_SECONDS)
@@ -90,8 +84,8 @@ def test_the_leading_host_is_drained(site, checks):
     assert site.ask_all(others, started) == before
 
 
-def test_the_leading_host_loses_its_power(site, checks):
-    gather(site, host := site.groups["app"][1])
+def test_the_leading_host_loses_its_power(site, subjects, checks):
+    gather(site, subjects, host := site.groups["app"][1])
     check = checks("power_cut", loss := Loss(host, has_vip=True))
     with loss.beginning(faults.without_power(site, host)):
         time.sleep(WRITABLE_SECONDS + 10)
@@ -107,10 +101,11 @@ def test_a_converge_changes_nothing(checks):
     check()
 
 
-def test_all_leave_the_inventory(site, checks):
+def test_all_leave_the_inventory(site, declared, checks):
     check = checks("removal")
     variables_file(site).unlink()
-    assert f"remove {application.NAME} --delete-data" in freehold("remove", application.NAME, seconds=LONG_SECONDS)
+    name = next(name for name, entry in declared.entries.items() if "postgres" in entry.get("needs", {}))
+    assert f"remove {name} --delete-data" in freehold("remove", name, seconds=LONG_SECONDS)
     left = "systemctl list-units --all --type=service,timer; sudo podman ps --all; find /etc/systemd/system"
     for host in site.groups["app"]:
         assert site.ask(host, "ls /etc/freehold/services") == "orders-api\norders-worker\n"
