@@ -164,15 +164,15 @@ def test_a_dump_of_pg_dump_is_imported_unless_it_is_cut_off(site: Site, tmp_path
 
 
 def test_a_service_does_not_take_over_a_database_of_somebody_else(site: Site, declared: Declared) -> None:
-    site.sql("CREATE DATABASE foreign_one", "postgres")
+    site.sql("CREATE DATABASE occupied", "postgres")
     try:
         with (
-            declared.trying(PLAIN, needs={"postgres": {"name": "foreign_one"}}),
-            pytest.raises(AssertionError, match="its owner is postgres instead of foreign_one_owner"),
+            declared.trying(PLAIN, needs={"postgres": {"name": "occupied"}}),
+            pytest.raises(AssertionError, match="its owner is postgres instead of occupied_owner"),
         ):
             watch.configure("patroni", "postgres")
     finally:
-        site.sql("DROP DATABASE foreign_one", "postgres")
+        site.sql("DROP DATABASE occupied", "postgres")
 
 
 def during_change(declared: Declared) -> Iterator[None]:
