@@ -88,7 +88,7 @@ def lead_on(site: Site, host: str) -> None:
     if (first := primary(site)) != host:
         (third,) = set(site.groups["data"]) - {host, first}
         promoted = (
-            f"sudo journalctl --unit={SERVER} --since=@{int(time.time())} | grep -c 'MASTER MODE enabled' || true"
+            f"sudo journalctl --unit={SERVER} --since=@{int(time.time())} | grep -c 'PRIMARY MODE enabled' || true"
         )
         with hangs.program(site, third, SERVER):
             time.sleep(6)
