@@ -5,6 +5,7 @@ a while, the generator continues in that time, and again after a second `yield`,
 Its function `lead_on` gives a host what only one host does.
 """
 
+import re
 import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, closing
@@ -109,6 +110,6 @@ def test_all_leave_the_inventory(site, declared, checks):
     left = "systemctl list-units --all --type=service,timer; sudo podman ps --all; find /etc/systemd/system"
     for host in site.groups["app"]:
         assert site.ask(host, "ls /etc/freehold/services") == "orders-api\norders-worker\n"
-        assert [line for line in site.ask(host, left).splitlines() if "svc-" in line and "svc-orders" not in line] == []
+        assert re.findall(r"svc-(?!orders)\w.*", site.ask(host, left)) == []
     check()
     freehold("status")
