@@ -2,7 +2,7 @@
 
 A file takes part with a generator `during_EVENT`. Its first `yield` lets the event happen. Where something is away for
 a while, the generator continues in that time, and again after a second `yield`, when all is back.
-Its function `lead_on` gives a host what only one host does.
+A file with a leader of its own, such as a singleton, moves that to the host of an event in its function `lead_on`.
 """
 
 import re
