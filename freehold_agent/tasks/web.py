@@ -18,6 +18,8 @@ from .pool import LOGGER, BusyError, Pool
 from .run import MAX_BODY_BYTES, NOT_STARTED, TIMED_OUT, WORKED, body_fields
 
 WAIT_SECONDS = 5
+# The request ID with which the edge measures the health path (overload.lua). No user can choose an ID.
+PROBE = "probe"
 TEXT, JSON = "text/plain; charset=utf-8", "application/json"
 Response = tuple[int, list[tuple[str, str]], bytes]
 
@@ -87,7 +89,7 @@ class Application:
 
     def __call__(self, request: WSGIEnvironment, start: StartResponse) -> list[bytes]:
         """Answer a request. The edge gives those of users an ID, so they can have any path."""
-        if "HTTP_X_REQUEST_ID" in request and self.has_routes:
+        if request.get("HTTP_X_REQUEST_ID", PROBE) != PROBE and self.has_routes:
             status, headers, body = self._run(request)
         elif request["PATH_INFO"] == "/metrics":
             status, headers, body = HTTPStatus.OK, [("Content-Type", "text/plain; version=0.0.4")], generate_latest()

@@ -1,13 +1,16 @@
 """Entries with `kind: task`, and the parts of a runner that need no host."""
 
 import json
+import re
 import subprocess
 
 import pytest
 from ansible_collections.freehold.platform.plugins.filter.needs import all_needs
 
+from freehold_agent.tasks.pool import Pool
 from freehold_agent.tasks.run import FAILED, TIMED_OUT, WORKED, exchange
-from freehold_agent.tasks.web import JSON, TEXT, response_of
+from freehold_agent.tasks.web import JSON, TEXT, Application, response_of
+from tests import ROOT
 
 ENTRY = {"name": "thumbs", "kind": "task", "routes": [{}]}
 
@@ -59,6 +62,13 @@ def test_no_program_blocks_the_runner(command: str, seconds: float, result: str,
         outcome = exchange(process, b"x" * 3_000_000, seconds, is_logged=False)
         process.kill()
     assert (outcome.result, len(outcome.output)) == (result, length)
+
+
+def test_a_probe_of_the_edge_is_no_event() -> None:
+    (sent,) = re.findall(r"X-Request-ID: (\w+)", (ROOT / "roles/haproxy/files/overload.lua").read_text("utf-8"))
+    pool = Pool({"warm": 0, "concurrency": 1}, lambda: pytest.fail("it starts a container"))
+    request = {"HTTP_X_REQUEST_ID": sent, "REQUEST_METHOD": "GET", "PATH_INFO": "/ready"}
+    assert Application(pool, str, has_routes=True)(request, lambda *_: None) == [b"ready\n"]
 
 
 @pytest.mark.parametrize(("output", "kind"), [(b"<b>", TEXT), (b"\xff", TEXT), (b"", TEXT), (b'{"status": 1}', JSON)])
