@@ -60,7 +60,8 @@ def test_it_reaches_its_site_and_no_other_port_of_the_hosts(site: Site) -> None:
 
 def test_it_reaches_the_buckets_and_the_traces_that_its_egress_names(site: Site) -> None:
     gateway, trace = f"http://10.89.{ENTRY['number']}.1", uuid.uuid4().hex
-    signer = buckets.client(buckets.access(buckets.PUBLIC) | {"AWS_ENDPOINT_URL": f"{gateway}:15490"})
+    inner = buckets.access(buckets.PUBLIC) | {"AWS_ENDPOINT_URL": f"{gateway}:15490"}
+    signer = buckets.client(inner, signature_version="s3v4")
     listing = signer.generate_presigned_url("list_objects", {"Bucket": buckets.PUBLIC})
     send = f"httpx.post('{gateway}:15418/v1/traces', json={otlp(trace)}).raise_for_status()"
     assert "ListBucketResult" in inside(site, "roomy", f"import httpx\n{send}\nprint(httpx.get({listing!r}).text)")
