@@ -3,6 +3,8 @@ __haproxy_packages: [acme.sh, curl, haproxy, socat]
 # bind9-dnsutils has nsupdate.
 __haproxy_dns_packages: [bind9-dnsutils]
 __haproxy_socket: /run/haproxy/admin.sock
+__haproxy_state: /run/haproxy-server-state
+__haproxy_save_state: /usr/local/lib/freehold/save-edge-state
 __haproxy_certificate: >-
   {{ '/etc/haproxy/site.pem' if haproxy_certificate else topology_pki_dir ~ '/haproxy.pem' }}
 # Whether the edge hosts order a certificate.

@@ -128,7 +128,7 @@ __host_proxy_figures: >-
 
 __host_proxy_save_state: /usr/local/lib/freehold/save-proxy-state
 __host_proxy_files:
-  - {copy: save-state, dest: "{{ __host_proxy_save_state }}", mode: "0755"}
+  - {agent: host.server_state, dest: "{{ __host_proxy_save_state }}", mode: "0755"}
   - {copy: hold.lua, dest: "{{ __host_proxy_hold }}"}
   - {copy: await-replica.lua, dest: "{{ __host_proxy_await_replica }}"}
   - {src: withdraw.j2, dest: /usr/local/lib/freehold/withdraw, mode: "0755"}

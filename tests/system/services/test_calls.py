@@ -190,6 +190,12 @@ def test_an_image_that_fails_leaves_a_web_singleton_running(site, declared):
     assert "All hosts have the previous image again" in " ".join(output.split())
 
 
+def test_a_reloaded_edge_sends_no_request_to_a_host_without_the_singleton(site):
+    with requests_work(site, *["/front"] * 4):
+        for _ in range(5):
+            site.ask(site.vip_holder(), "sudo systemctl reload haproxy && sleep 2")
+
+
 def test_a_worker_is_killed_when_the_program_that_has_its_lock_hangs(site):
     (host,) = hosts_of(site, "solo")
     before = len(runs(site))
