@@ -32,6 +32,8 @@ channel = pika.BlockingConnection(pika.URLParameters(os.environ['AMQP_URL'])).ch
 channel.confirm_delivery()
 """
 SECONDS, TIMEOUT = 1200, 20
+# On a busy machine, a shorter run can be over before the command that has sent its message.
+LONG_RUN = "sleep 80"
 
 
 def image(declared: Declared, name: str, **settings: object) -> dict[str, str]:
@@ -176,7 +178,7 @@ def test_a_failed_message_is_retried_later_and_ends_in_the_dead_letters(site: Si
 
 
 def test_a_run_that_is_stopped_from_outside_is_repeated(site: Site) -> None:
-    ids = publish("sleep 20")
+    ids = publish(LONG_RUN)
     watch.wait_for(lambda: [] if any(containers(site, "jobs")) else ["no run"])
     site.ask_all(site.groups["app"], "sudo systemctl stop 'svc-jobs.on_event.*'")
     assert [one["attempt"] for one in runs_of(site, ids)] == [2]
@@ -257,7 +259,7 @@ def during_drain(declared: Declared, host: str) -> Iterator[None]:
 
 def during_power_cut(declared: Declared, _: Loss) -> Iterator[None]:
     """No message is lost."""
-    site, ids = declared.site, publish(*["sleep 40"] * 2 * len(declared.site.groups["app"]))
+    site, ids = declared.site, publish(*[LONG_RUN] * 2 * len(declared.site.groups["app"]))
     watch.wait_for(lambda: [] if all(containers(site, "jobs")) else ["a host has no run"])
     yield
     print(f"{len(ids)} messages ran {len(runs_of(site, ids))} times")
