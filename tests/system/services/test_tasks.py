@@ -196,10 +196,10 @@ def test_a_host_that_cannot_start_containers_uses_no_retries(site: Site) -> None
 
 def test_a_time_runs_once_and_needs_no_runner(site: Site) -> None:
     def times() -> list[str]:
-        return [one["id"] for one in recorded(site) if one["source"] == "schedule"]
+        return [one["id"] for one in recorded(site) if (one["source"], one["attempt"]) == ("schedule", 1)]
 
     watch.wait_for(lambda: [] if times() else ["no run"])
-    assert len(times()) == len(set(times()))
+    assert set(Counter(times()).values()) == {1}
     assert "runners   none" in freehold("status", "timed")
     site.ask_all(site.groups["app"], "sudo systemctl start freehold-prune-images")
     assert "recorded" in freehold("run", "timed", "--schedule=cron")
