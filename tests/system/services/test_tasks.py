@@ -87,7 +87,7 @@ def requests_work(client: httpx.Client) -> Iterator[None]:
     stop = Event()
 
     def repeat() -> Counter[int]:
-        return Counter(client.post("/warm", content="sleep 2").status_code for _ in iter(stop.is_set, True))
+        return Counter(client.post("/warm", content="sleep 8").status_code for _ in iter(stop.is_set, True))
 
     with ThreadPoolExecutor() as pool:
         answers = pool.submit(repeat)
@@ -209,7 +209,7 @@ def test_a_deploy_interrupts_no_run(site: Site, client: httpx.Client, declared: 
     version = uuid.uuid4().hex
     archive = image(declared, "new", Cmd=["env", f"VERSION={version}", "python3", "/task.py"])["archive"]
     # Enough for the longest deploy, so that each host has runs when its turn comes.
-    since, ids = int(time.time()), publish(*["sleep 20"] * (SECONDS // 20 * 2 * len(site.groups["app"])))
+    since, ids = int(time.time()), publish(*["sleep 45"] * (SECONDS // 45 * 2 * len(site.groups["app"])))
     with requests_work(client):
         freehold("deploy", "warm,jobs", "task", f"--archive={archive}", seconds=SECONDS)
     assert {client.get("/warm").json()["version"] for _ in range(6)} == {version}
