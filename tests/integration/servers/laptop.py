@@ -84,7 +84,7 @@ def _fill(given: Path, lab: Lab) -> None:
     settings = {"version": "0.1", "storage": storage, "http": {"addr": REGISTRY}}
     (given / "registry.yml").write_text(json.dumps(settings), "utf-8")
     shutil.copy(lab.key, given / "key")
-    subprocess.run(["git", "clone", "--quiet", ROOT, given / "freehold"], check=True)
+    subprocess.run(["git", "clone", "--quiet", "--dissociate", ROOT, given / "freehold"], check=True)
     subprocess.run(["chmod", "-R", "a+rX", given], check=True)
 
 
