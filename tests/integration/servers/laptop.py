@@ -55,6 +55,7 @@ class Laptop:
         podman("save", "--quiet", f"--output={self.given / 'image.tar'}", image)
         (self.given / "image.tar").chmod(0o644)
         self.run(f"crane push /given/image.tar {REGISTRY}/{name}")
+        (self.given / "image.tar").unlink()
         return f"{REGISTRY}/{name}"
 
 
