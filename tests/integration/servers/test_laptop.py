@@ -63,7 +63,7 @@ def test_four_commands_put_an_application_online(provider: Provider, servers: li
             print(laptop.run(f"freehold {command}", FOLDER))
         # The sample shop needs no root either. The lab's base image stands in for the published one with Python.
         base = laptop.offer(provider.lab.description()["images"]["base"], "library/python:3")
-        laptop.run(f"sed -i '/^sample_shop_enabled:/s/false/true/' {VARIABLES}/*.yml && freehold secrets", FOLDER)
+        laptop.run(f"sed -i '/^sample_shop_enabled:/s/false/true/' {VARIABLES}/main.yml", FOLDER)
         restrict(laptop, address)
         assert "Send an order" in laptop.run(f"{image_bases.VARIABLE}={base} {up}", FOLDER)
         check_lock_out(provider, server, laptop, address)
