@@ -19,6 +19,12 @@ from tests.support import watch
 from tests.system.applications import images
 
 DOMAIN, FOLDER, VARIABLES = "shop.example.com", "platform", "inventories/production/group_vars/all"
+# Ansible reads vault.yml later, so the secrets that it has stay.
+ADD_SHOP = f"""
+    sed -i '/^sample_shop_enabled:/s/false/true/' {VARIABLES}/main.yml
+    sed -i -E 's/# (valkey:|rabbitmq:)/\\1/' inventories/production/hosts.yml
+    freehold secrets > {VARIABLES}/shop.yml
+"""
 
 
 def restrict(laptop: laptops.Laptop, *addresses: str) -> None:
@@ -63,7 +69,7 @@ def test_four_commands_put_an_application_online(provider: Provider, servers: li
             print(laptop.run(f"freehold {command}", FOLDER))
         # The sample shop needs no root either. The lab's base image stands in for the published one with Python.
         base = laptop.offer(provider.lab.description()["images"]["base"], "library/python:3")
-        laptop.run(f"sed -i '/^sample_shop_enabled:/s/false/true/' {VARIABLES}/main.yml", FOLDER)
+        laptop.run(ADD_SHOP, FOLDER)
         restrict(laptop, address)
         assert "Send an order" in laptop.run(f"{image_bases.VARIABLE}={base} {up}", FOLDER)
         check_lock_out(provider, server, laptop, address)
