@@ -17,12 +17,13 @@ from tests.integration.servers.provider import Profile, Provider
 from tests.support import watch
 
 # One address next to the public one, like DigitalOcean's anchor address, and one on an interface of its own.
+# The network of a lab's server stays through a reboot.
 DEAD_ENDS = Profile(
     boot="""
-        ip address add {spare}.{number}/25 dev eth0
-        ip link add eth2 up type veth peer name nowhere
+        ip address replace {spare}.{number}/25 dev eth0
+        test -e /sys/class/net/eth2 || ip link add eth2 up type veth peer name nowhere
         ip link set nowhere up
-        ip address add {spare}.$((128 + {number}))/25 dev eth2
+        ip address replace {spare}.$((128 + {number}))/25 dev eth2
     """,
     dropped=("arp daddr ip {spare}.0/24", "ip daddr {spare}.0/24"),
 )
