@@ -68,7 +68,7 @@ def test_a_probe_of_the_edge_is_no_event() -> None:
     (sent,) = re.findall(r"X-Request-ID: (\w+)", (ROOT / "roles/haproxy/files/overload.lua").read_text("utf-8"))
     pool = Pool({"warm": 0, "concurrency": 1}, lambda: pytest.fail("it starts a container"))
     request = {"HTTP_X_REQUEST_ID": sent, "REQUEST_METHOD": "GET", "PATH_INFO": "/ready"}
-    assert Application(pool, str, has_routes=True)(request, lambda *_: None) == [b"ready\n"]
+    assert Application(pool, str, has_routes=True)(request, lambda *_: len) == [b"ready\n"]
 
 
 @pytest.mark.parametrize(("output", "kind"), [(b"<b>", TEXT), (b"\xff", TEXT), (b"", TEXT), (b'{"status": 1}', JSON)])
