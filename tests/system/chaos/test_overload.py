@@ -9,7 +9,7 @@ from tests.support.orders import Load
 from tests.support.site import Site
 from tests.system.chaos.conftest import SKUS
 
-RATE, CALM_SECONDS, BUSY_SECONDS = 50, 10, 60
+CALM_SECONDS, BUSY_SECONDS = 10, 60
 SLOW_MS = 300
 # On each host. A fast machine needs more of them before orders become slow.
 BUSY_PROGRAMS = (4, 8, 16, 32)
@@ -26,9 +26,9 @@ def busy(programs: int) -> str:
 
 @pytest.mark.slow("two to six minutes", "hangs")
 @pytest.mark.usefixtures("shelves")
-def test_slow_hosts_fail_no_order(site: Site) -> None:
+def test_slow_hosts_fail_no_order(site: Site, rate: float) -> None:
     for programs in BUSY_PROGRAMS:
-        load = Load(site, SKUS, rate=RATE, name="overload")
+        load = Load(site, SKUS, rate=rate, name="overload")
         with load.running():
             time.sleep(CALM_SECONDS)
             assert set(site.ask_all(site.addresses, busy(programs)).values()) == {""}
