@@ -40,6 +40,9 @@ def unready_units(site: Site) -> list[str]:
 
 def wait_until_back(site: Site) -> None:
     """Wait for the stores, for everything that is monitored, and for new log lines of all hosts."""
+    # SSH answers long before a host has booted, and all hosts boot on the same cores.
+    for host in site.addresses:
+        site.ask(host, "systemctl is-system-running --wait || true", seconds=len(site.addresses) * PATIENCE_SECONDS)
     print(f"the stores are whole after {health.wait_until_whole(site):.0f} s")
     watch.wait_for(lambda: unready_units(site))
     watch.wait_for(lambda: [str(one["metric"]) for one in watch.query(site, "up == 0")])
