@@ -41,8 +41,10 @@ def wait_until_whole(site: Site, seconds: float = PATIENCE_SECONDS, excused: Cal
 
 
 def _last_words(site: Site) -> list[str]:
-    """Return Patroni's state and last log lines on each host: of all parts, it has the most reasons to fail."""
+    """Return the last log lines of units that do not start, and of Patroni, which has the most reasons to fail."""
     command = (
+        "for unit in $(systemctl list-units --state=failed,auto-restart --no-legend --plain | cut -d ' ' -f 1); do "
+        "sudo journalctl --unit=$unit --no-pager --lines=200 | grep -iE 'error|fail|fatal' | tail -n 5; done; "
         "systemctl is-active patroni; "
         "sudo journalctl --unit=patroni --no-pager --lines=300 | grep -v 'no action' | tail -n 12"
     )

@@ -118,7 +118,9 @@ __valkey_instance_files: >-
   {{ files }}
 __valkey_spread_command: /usr/local/lib/freehold/valkey-spread
 __valkey_trim_command: /usr/local/lib/freehold/valkey-trim-log
+__valkey_align_command: /usr/local/lib/freehold/valkey-align-shards
 __valkey_files:
+  - {agent: valkey.align_shards, dest: "{{ __valkey_align_command }}", mode: "0755"}
   - {agent: valkey.trim_log, dest: "{{ __valkey_trim_command }}", mode: "0755"}
   - {src: unit.conf.j2, dest: /etc/systemd/system/valkey-server@.service.d/freehold.conf}
   - {src: target.j2, dest: "/etc/systemd/system/{{ __valkey_target }}"}

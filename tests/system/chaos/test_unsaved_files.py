@@ -117,6 +117,18 @@ def test_valkey_starts_with_zeros_in_place_of_its_last_writes(site: Site) -> Non
     assert "Removed 100000 zero bytes" in site.ask(host, f"sudo journalctl --unit={unit} --invocation=0")
 
 
+def test_valkey_starts_with_a_change_of_roles_half_saved(site: Site) -> None:
+    """The power must fail during a failover for that, so the test changes the file itself."""
+    health.wait_until_whole(site)
+    host, unit = site.groups["valkey"][-1], "valkey-server@cache-2"
+    edit = f"sed -i -E '/[ ,]slave /s/shard-id=[0-9a-f]+/shard-id={'0' * 40}/' /var/lib/valkey/cache-2/nodes.conf"
+    signal = f"systemctl kill {unit} --signal"
+    site.ask(host, "sudo sh -e", f"{signal}=STOP; {edit}; {signal}=KILL")
+    log = f"sudo journalctl --unit={unit} --invocation=0"
+    watch.wait_for(lambda: [] if "Corrected the shard IDs" in (found := site.ask(host, log)) else [found])
+    health.wait_until_whole(site)
+
+
 def leader(site: Site, asked: str) -> str:
     """Return the host that has Patroni's lease; empty if none has, or if etcd does not answer."""
     members = json.loads(site.ask(asked, f"{PATRONICTL} list --format=json || echo []"))
