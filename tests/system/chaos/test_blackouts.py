@@ -32,6 +32,12 @@ def start_all(site: Site) -> None:
         list(pool.map(site.lab.power_on, site.addresses))
 
 
+def booting_hosts(site: Site) -> list[str]:
+    """Return the hosts that are still starting, or too busy to say."""
+    states = site.ask_all(site.addresses, "systemctl is-system-running || true")
+    return [f"{host}: {state}" for host, state in states.items() if str(state).strip() not in {"running", "degraded"}]
+
+
 def unready_units(site: Site) -> list[str]:
     """Return the programs that have failed, or that systemd keeps starting."""
     command = "systemctl list-units --type=service --state=failed,auto-restart --no-legend --plain"
@@ -41,8 +47,7 @@ def unready_units(site: Site) -> list[str]:
 def wait_until_back(site: Site) -> None:
     """Wait for the stores, for everything that is monitored, and for new log lines of all hosts."""
     # SSH answers long before a host has booted, and all hosts boot on the same cores.
-    for host in site.addresses:
-        site.ask(host, "systemctl is-system-running --wait || true", seconds=len(site.addresses) * PATIENCE_SECONDS)
+    watch.wait_for(lambda: booting_hosts(site), len(site.addresses) * PATIENCE_SECONDS)
     print(f"the stores are whole after {health.wait_until_whole(site):.0f} s")
     watch.wait_for(lambda: unready_units(site))
     watch.wait_for(lambda: [str(one["metric"]) for one in watch.query(site, "up == 0")])
