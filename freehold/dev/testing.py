@@ -106,8 +106,7 @@ def roles(current: Phase, only: str = "", *, everything: bool = False) -> Result
     everything = everything or bool(only)
     names = [Path(path).parts[1] for path in tracked("roles/*/molecule/default/verify.yml")]
     names = sorted([only] if only else names if everything else FEW_ROLES, key=_place_in_site)
-    # The few roles use the images of the tier `system`.
-    with lab("roles", current, "nine" if everything else layouts.DEFAULT) as env:
+    with lab("roles", current, "nine") as env:
         fetch = [sys.executable, "-m", "freehold.artifacts", str(_lab(env).state / "artifacts")]
         current.run(fetch, LOGS / "roles-artifacts.log", env=env, cwd=ROOT)
         playbooks.run("image", LAB_INVENTORY, current, LOGS / "roles-image.log", env=env)
@@ -117,7 +116,7 @@ def roles(current: Phase, only: str = "", *, everything: bool = False) -> Result
         current.run(image, LOGS / "roles-service-image.log", env=env, cwd=ROOT)
         groups = _groups(env)
         current.done, current.total = 0, len(names)
-        changes = {} if everything else {"FREEHOLD_SEQUENCE": "[prepare, converge, verify]"}
+        changes = {"FREEHOLD_FULL": "1"} if everything else {"FREEHOLD_SEQUENCE": "[prepare, converge, verify]"}
         checks = [_scenario(name, env | changes, groups) for name in names]
         return _run_apart(checks, current) + _nothing_left(_lab(env))
 

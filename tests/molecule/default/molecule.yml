@@ -4,9 +4,7 @@
 # creates it from golden images. freehold/dev/testing.py runs the tests and sets FREEHOLD_ROLE. To test one role, run
 # `make test-roles ROLE=etcd`.
 #
-# When all roles are tested, FREEHOLD_SEQUENCE leaves out the steps `check` and `idempotence`, except in
-# `make test-full`. tests/system/platform/test_converge.py then shows for all roles at once that a second run
-# changes nothing.
+# In `make test`, FREEHOLD_SEQUENCE leaves out the steps `check` and `idempotence`.
 #
 # Without prerun, which asks for a list of all collections: that takes seconds, and nothing here needs it.
 prerun: false
@@ -18,6 +16,8 @@ platforms: []
 ansible:
   env:
     ANSIBLE_CONFIG: ${FREEHOLD_ROOT}/ansible.cfg
+    # A play without hosts would pass.
+    ANSIBLE_HOST_PATTERN_MISMATCH: error
   executor:
     args:
       ansible_playbook:
