@@ -2,7 +2,6 @@
 
 import html
 import itertools
-import os
 import re
 import signal
 import sys
@@ -12,7 +11,6 @@ from pathlib import Path
 from typing import Any
 
 import httpx
-import pytest
 
 from orders.ordering.schemas import State
 from servers import PASSWORD, Certificates, Keycloak, Postgres, Process, RabbitMQ, Valkey, wait_until
@@ -25,10 +23,6 @@ NUMBERS = itertools.count(1)
 def same_order(one: str, other: str) -> bool:
     """Return whether two IDs belong to the same order, whichever keys signed them."""
     return one.replace("-", "")[:22] == other.replace("-", "")[:22]
-
-
-# Marks tests that take too long for every change.
-slow = pytest.mark.skipif(not os.environ.get("FREEHOLD_FULL"), reason="takes minutes: make test-full PART=app")
 
 
 class Platform:

@@ -15,7 +15,7 @@ from orders.ordering.identity import Identities
 from orders.ordering.publisher import LANES, REST_SECONDS
 from orders.stores.cache import REST_SECONDS as HINTS_REST_SECONDS
 from servers import DEAD_QUEUE, QUEUE_ARGUMENTS, QUEUES, duration, frozen, in_time, wait_until
-from service import HMAC_KEY, NUMBERS, Api, Platform, Workers, slow
+from service import HMAC_KEY, NUMBERS, Api, Platform, Workers
 
 IDENTITIES = Identities([HMAC_KEY.encode()])
 # A connection to a silent broker lasts at least this long. An order that waited for its end would be this slow.
@@ -269,7 +269,6 @@ def test_twenty_five_killed_workers_lose_nothing_and_settle_nothing_twice(
     assert platform.rabbitmq.depth(*QUEUES, DEAD_QUEUE) == 0
 
 
-@slow
 def test_three_minutes_without_the_database_dead_letter_nothing(
     platform: Platform, api: Api, worker: Workers, name: str
 ) -> None:

@@ -11,7 +11,7 @@ from typing import NamedTuple
 import pytest
 
 from servers import DEAD_QUEUE, QUEUES
-from service import NUMBERS, Api, Platform, Workers, slow
+from service import NUMBERS, Api, Platform, Workers
 
 SECONDS = 400
 CASES = 5000
@@ -63,7 +63,6 @@ def apart(platform: Platform, no_worker: Workers) -> Iterator[Apart]:
     api.stop()
 
 
-@slow
 def test_of_thousands_of_requests_none_breaks_the_interface_or_gets_an_undocumented_answer(
     apart: Apart, tmp_path: Path
 ) -> None:

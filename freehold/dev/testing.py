@@ -85,16 +85,12 @@ def lint(current: Phase) -> Result:
 def app(current: Phase, *, everything: bool = False) -> Result:
     """Test the order service with real servers.
 
-    Two containers of the lab's base image run half of the tests each: they wait more than they work. `everything` adds
-    those that take minutes.
+    `everything` adds a second container for the tests in which servers and workers fail.
     """
     with lab("app", current) as env:
-        slow = {"FREEHOLD_FULL": "1"} if everything else {}
-        halves = [
-            Check(f"app {half}", ["app/tests/run", "--quiet", f"--half={half}"], env | slow, is_pytest=True)
-            for half in (1, 2)
-        ]
-        return run_checks(halves, current)
+        parts = ("quick", "faults") if everything else ("quick",)
+        checks = [Check(f"app {one}", ["app/tests/run", "-q", f"--part={one}"], env, is_pytest=True) for one in parts]
+        return run_checks(checks, current)
 
 
 def roles(current: Phase, only: str = "", *, everything: bool = False) -> Result:
