@@ -13,6 +13,8 @@ from tests.support.site import PATIENCE_SECONDS, HostError, Site
 PROBE = (ROOT / "freehold/operations/monitoring/probe.py").read_text(encoding="utf-8")
 PAUSE_SECONDS = 4.0
 INTAKE_QUEUES = 3
+# Patroni logs these each second, which would hide why a standby does not start.
+REPEATED = "no action|Lock owner|heartbeat|Retry got|cached role|not yet accepting|not been yet reached|is starting up"
 
 
 def complaints(site: Site) -> list[str]:
@@ -46,7 +48,7 @@ def _last_words(site: Site) -> list[str]:
         "for unit in $(systemctl list-units --state=failed,auto-restart --no-legend --plain | cut -d ' ' -f 1); do "
         "sudo journalctl --unit=$unit --no-pager --lines=200 | grep -iE 'error|fail|fatal' | tail -n 5; done; "
         "systemctl is-active patroni; "
-        "sudo journalctl --unit=patroni --no-pager --lines=300 | grep -v 'no action' | tail -n 12"
+        f"sudo journalctl --unit=patroni --no-pager --lines=3000 | grep -vE '{REPEATED}' | tail -n 20"
     )
     return [f"{host}: {answer}" for host, answer in site.ask_all(site.groups["postgres"], command).items()]
 
