@@ -14,7 +14,7 @@ import pytest
 
 from orders.events.stream import HEARTBEAT_SECONDS, MOST_OF_ONE, READY_SECONDS
 from servers import START_SECONDS, duration, frozen, in_time, wait_until, waiting
-from service import Api, Platform, Workers, slow
+from service import Api, Platform, Workers
 
 ALL = ["order.settled", "order.shipped", "order.delivered"]
 
@@ -240,7 +240,6 @@ def test_a_broker_whose_copy_of_the_stream_stands_still_is_left_for_another(
         asked.stop()
 
 
-@slow
 def test_streams_outlive_a_broker_and_miss_nothing(
     platform: Platform, api: Api, worker: Workers, connection: psycopg.Connection, name: str
 ) -> None:
