@@ -52,7 +52,7 @@ def test_the_lab_with_nine_hosts_is_accepted(tmp_path: Path, monkeypatch: pytest
     assert run_playbook("ansible/validate.yml", ROOT / "inventories/lab", *given) == (0, {})
 
 
-@pytest.mark.parametrize("number", [1, 2, 4, 5, 9])
+@pytest.mark.parametrize("number", [1, 2, 3, 4, 5, 7, 9])
 def test_hosts_can_be_in_every_group(inventory: Inventory, number: int) -> None:
     """If a majority survives the loss of one, or if there is only one."""
     hosts = {f"all{n}": {"zone": "abc"[n % 3], "address": f"192.0.2.{17 + n}"} for n in range(number)}

@@ -5,8 +5,6 @@ from contextlib import suppress
 from pathlib import Path
 
 import pytest
-from hypothesis import given, settings
-from hypothesis import strategies as st
 
 from freehold.compose import report
 from freehold.compose.inventory import Inventory
@@ -135,15 +133,12 @@ def test_the_next_deploy_knows_the_last_one(tmp_path: Path) -> None:
     assert (len(first.new_stores), second.new_stores, second.removed) == (2, [], ["shop-old"])
 
 
-@settings(derandomize=True, max_examples=100, deadline=None, database=None)
-@given(
-    web=st.sampled_from([f"x-freehold: {{{key}: VALUE}}" for key in extension.REPLACING + extension.COMBINED])
-    | st.sampled_from([f"{key}: VALUE" for key in (*keys.MAPPED.split(), "networks", "x-freehold") if "." not in key]),
-    value=st.sampled_from(["a", "~", "[[a]]", "{a: [b]}", "[{a: b}]", '"\'"']),
-)
-def test_a_wrong_form_causes_no_traceback(tmp_path_factory: pytest.TempPathFactory, web: str, value: str) -> None:
-    with suppress(UserError):
-        report.text(planned(tmp_path_factory.mktemp("form"), web.replace("VALUE", value), STORES))
+@pytest.mark.parametrize("value", ["a", "~", "[[a]]", "{a: [b]}", "[{a: b}]", '"\'"'])
+def test_a_wrong_form_causes_no_traceback(tmp_path: Path, value: str) -> None:
+    own = [f"x-freehold: {{{key}: {value}}}" for key in extension.REPLACING + extension.COMBINED]
+    for web in own + [f"{key}: {value}" for key in (*keys.MAPPED.split(), "networks", "x-freehold") if "." not in key]:
+        with suppress(UserError):
+            report.text(planned(tmp_path, web, STORES))
 
 
 def test_the_text_grows_only_with_the_number_of_services(shop) -> None:
