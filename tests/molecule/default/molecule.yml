@@ -16,7 +16,7 @@ platforms: []
 ansible:
   env:
     ANSIBLE_CONFIG: ${FREEHOLD_ROOT}/ansible.cfg
-    # A play without hosts would pass.
+    # Otherwise a play that names an unknown host would pass without a task.
     ANSIBLE_HOST_PATTERN_MISMATCH: error
   executor:
     args:
