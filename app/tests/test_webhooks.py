@@ -429,11 +429,13 @@ def test_gone_switches_off_at_once_and_what_was_missed_can_be_had_later(
     second = customer.order()
     settled(endpoint, ["failed", "failed"])
     assert len(receiver.got) == 1
-    since = {"since": "2020-01-01T00:00:00Z"}
+    # The earliest and the latest time that the schema allows.
+    since, never = {"since": "0001-01-01T00:00:00+23:59"}, {"since": "9999-12-31T23:59:59-23:59"}
     for path in (f"/{endpoint.id}/replay", f"/{endpoint.id}/deliveries/{endpoint.log()[0]['event_id']}/replay"):
         assert endpoint.ask("POST", path, json=since).status_code == 409
     changed = endpoint.change(enabled=True)
     assert (changed["enabled"], "disabled_because" in changed, "failing_since" in changed) == (True, False, False)
+    assert endpoint.ask("POST", f"/{endpoint.id}/replay", json=never).json() == {"deliveries": 0, "more": False}
     assert endpoint.ask("POST", f"/{endpoint.id}/replay", json=since).json() == {"deliveries": 2, "more": False}
     arrived(receiver, first, 2)
     arrived(receiver, second)
@@ -545,7 +547,8 @@ def test_each_hears_of_its_own_orders_and_operators_of_all_and_of_what_they_aske
 def test_another_s_webhook_is_not_there(customer: Customer, api: Api) -> None:
     endpoint = customer.webhook("https://127.7.0.1:9443/")
     operators = customer.webhook("https://127.7.0.1:9443/", "operator")
-    since = {"since": "2020-01-01T00:00:00Z"}
+    # The earliest and the latest time that the schema allows.
+    since, never = {"since": "0001-01-01T00:00:00+23:59"}, {"since": "9999-12-31T23:59:59-23:59"}
     for found, headers in (
         (endpoint, api.bearer("somebody-else")),
         (endpoint, api.bearer("staff", "operator")),

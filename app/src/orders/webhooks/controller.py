@@ -19,7 +19,6 @@ from litestar.params import FromPath, QueryParameter
 
 from orders.access.guards import BEARER
 from orders.access.schemas import Access, Caller
-from orders.http.errors import BadRequestError
 from orders.http.problems import problems
 from orders.http.request_body import NOT_JSON, parse
 from orders.webhooks.schemas import (
@@ -360,6 +359,4 @@ class WebhookController(Controller):
         One request selects up to a thousand events. If `more` is true, send it again.
         """
         replay = await _read(_REPLAY, request)
-        if replay.since.year < 1000:
-            raise BadRequestError("since", "must be in the year 1000 or later")
         return Response(await webhooks.replay_since(caller, webhook_id, replay.since), headers=_NO_STORE)
