@@ -43,21 +43,35 @@ def restore(data: Path, segments: dict[Path, BinaryIO], output: str) -> None:
         print(f"kept WAL segment {path.name}")
 
 
+def write_a_record(programs: Path, source: str) -> None:
+    """Have the new primary write to its WAL.
+
+    The rewound server accepts connections once it has replayed up to where the primary's next record will begin. In a
+    new segment or page, that is behind the last record. On an idle database it would wait until somebody writes.
+    """
+    # This waits for no standby. If it fails, the rewind is still good, and psql's message is in Patroni's log.
+    record = "SELECT FROM pg_logical_emit_message(false, 'rewind', '', flush => true)"
+    subprocess.run([programs / "psql", "-XAtqw", f"--dbname={source}", "-c", record], check=False)
+
+
 def main() -> int:
     """Return the exit status of pg_rewind."""
     parser = argparse.ArgumentParser(description=__doc__, allow_abbrev=False)
     parser.add_argument("-D", dest="data", type=Path, required=True, help="the data folder")
-    data = parser.parse_known_args()[0].data
-    version = (data / "PG_VERSION").read_text(encoding="ascii").strip()
+    parser.add_argument("--source-server", dest="source", required=True, help="how to connect to the new primary")
+    given = parser.parse_known_args()[0]
+    data = given.data
+    programs = Path("/usr/lib/postgresql", (data / "PG_VERSION").read_text(encoding="ascii").strip(), "bin")
     with ExitStack() as files:
         # An open file can still be read after it was deleted.
         segments: dict[Path, BinaryIO] = {
             path: files.enter_context(path.open("rb")) for path in (data / "pg_wal").glob(SEGMENT)
         }
-        command = [f"/usr/lib/postgresql/{version}/bin/pg_rewind", *sys.argv[1:]]
+        command = [programs / "pg_rewind", *sys.argv[1:]]
         done = subprocess.run(command, stderr=subprocess.PIPE, env={**os.environ, "LC_ALL": "C"}, check=False)
         if done.returncode == 0:
             restore(data, segments, done.stderr.decode(errors="replace"))
+            write_a_record(programs, given.source)
     sys.stderr.buffer.write(done.stderr)
     return done.returncode
 

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Rewinds a former primary with the given program, and fails unless it then follows the new primary.
 # Its last checkpoint spans several WAL segments, as on a busy database. The new primary has deleted all of them.
+# Since then it has begun a new segment, as archive_timeout makes it do, and writes nothing more.
 set -eu
 rewind=$1
 PGHOST=$(mktemp --directory)
@@ -28,7 +29,7 @@ wait_for() {
 }
 
 initdb --no-sync --auth=peer --data-checksums --wal-segsize=1 -c listen_addresses= -c fsync=off -c shared_buffers=16MB \
-    -c unix_socket_directories="$PGHOST" old >/dev/null
+    -c autovacuum=off -c unix_socket_directories="$PGHOST" old >/dev/null
 start old 5001
 pg_basebackup --port=5001 --no-sync --checkpoint=fast --write-recovery-conf --create-slot --slot=new -D new
 start new 5002
@@ -47,6 +48,10 @@ sql 5002 CHECKPOINT
 sql 5002 "SELECT FROM pg_create_physical_replication_slot('old', true)"
 write 5002 10
 sql 5002 CHECKPOINT
+# This process would write one more record within 15 s.
+writer=$(sql 5002 "SELECT pid FROM pg_stat_activity WHERE backend_type = 'background writer'")
+kill -STOP "$writer"
+sql 5002 "SELECT FROM pg_switch_wal()"
 write 5001 100
 pg_ctl --silent -D old --mode=immediate stop
 
@@ -56,3 +61,4 @@ postgres --single -D old -c archive_mode=on -c archive_command=false template1 <
 echo "primary_slot_name = old" >>old/postgresql.auto.conf
 start old 5001
 wait_for 5001 "SELECT sum(number) = 33 FROM numbers"
+kill -CONT "$writer"
