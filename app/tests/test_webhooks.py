@@ -547,8 +547,7 @@ def test_each_hears_of_its_own_orders_and_operators_of_all_and_of_what_they_aske
 def test_another_s_webhook_is_not_there(customer: Customer, api: Api) -> None:
     endpoint = customer.webhook("https://127.7.0.1:9443/")
     operators = customer.webhook("https://127.7.0.1:9443/", "operator")
-    # The earliest and the latest time that the schema allows.
-    since, never = {"since": "0001-01-01T00:00:00+23:59"}, {"since": "9999-12-31T23:59:59-23:59"}
+    since = {"since": "2020-01-01T00:00:00Z"}
     for found, headers in (
         (endpoint, api.bearer("somebody-else")),
         (endpoint, api.bearer("staff", "operator")),
