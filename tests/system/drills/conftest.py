@@ -19,7 +19,7 @@ RATE, ORDERS_SHARE = 100.0, 0.1
 CALM_SECONDS = 10
 # A machine carries a rate if it meets the platform's objective for response times while nothing else happens.
 CARRIED_P99_MS = 100
-# The full rate must leave this much idle. A lab's hosts share their cores, and one that starts takes 0.6 of them.
+# A rate must leave this much idle. A lab's hosts share their cores, and one that starts takes 0.6 of them.
 SPARE_PROCESSORS = 0.8
 P99_MS, LONG_SECONDS = 250, 120
 
@@ -33,9 +33,7 @@ def carries(site: Site, rate: float) -> bool:
         time.sleep(2)
         idle = speed.idle_processors(CALM_SECONDS)
     print(f"trial at {rate:g} a second: {idle:.2f} processors idle, 99 in 100 took {trial.quantile_ms(0.99):.0f} ms")
-    if rate == RATE and idle < SPARE_PROCESSORS:
-        return False
-    return not trial.failed and trial.quantile_ms(0.99) < CARRIED_P99_MS
+    return idle >= SPARE_PROCESSORS and not trial.failed and trial.quantile_ms(0.99) < CARRIED_P99_MS
 
 
 def carried(site: Site, rate: float) -> float:
