@@ -18,11 +18,11 @@ ORDERS, REQUESTS = (20.0, 50.0), (50.0, 200.0)
 # Also the slowest machine gets these.
 FEWEST = 5
 PROBE_SECONDS = 8
-# The share of the idle CPU time that requests may take. The rest is for hosts that start and for leader elections.
+# The processors that requests must leave idle, for hosts and replicas that start and for leader elections.
 # Playbooks that create hosts have a lower priority than the lab.
-SHARE = 0.6
+SPARE = 0.65
 # The same while nothing else happens.
-CALM_SHARE = 0.85
+CALM_SPARE = 0.25
 
 
 def pytest_configure() -> None:
@@ -74,23 +74,23 @@ def rate(site: sites.Site) -> float:
 
     Each test measures again, because a shared machine can lose half of its speed within minutes.
     """
-    return _borne(site, ORDERS, SHARE)
+    return _borne(site, ORDERS, SPARE)
 
 
 @pytest.fixture
 def mixed_rate(site: sites.Site) -> float:
     """Return the mixed requests per second to send while hosts are added or removed: 200, or fewer if it is slow."""
-    return _borne(site, REQUESTS, SHARE, mixed=True)
+    return _borne(site, REQUESTS, SPARE, mixed=True)
 
 
 @pytest.fixture
 def calm_rate(site: sites.Site) -> float:
     """Return the mixed requests per second that the lab serves while nothing else happens, at most 200."""
-    return _borne(site, REQUESTS, CALM_SHARE, mixed=True)
+    return _borne(site, REQUESTS, CALM_SPARE, mixed=True)
 
 
-def _borne(site: sites.Site, probes: tuple[float, float], share: float, *, mixed: bool = False) -> float:
-    """Return the requests per second that take this share of the CPU time that the lab at rest leaves idle.
+def _borne(site: sites.Site, probes: tuple[float, float], spare: float, *, mixed: bool = False) -> float:
+    """Return the requests per second that leave `spare` processors idle.
 
     When all CPU time is used, requests fail for that reason alone, and the test shows nothing about the fault.
     """
@@ -104,7 +104,7 @@ def _borne(site: sites.Site, probes: tuple[float, float], share: float, *, mixed
         with Load(site, skus, rate=probe, most_seconds=60, name=f"probe-{probe:g}", mixed=mixed).running():
             time.sleep(5)
             taken.append(rest - speed.idle_processors(PROBE_SECONDS))
-    borne = speed.bearable_rate(rest, share, dict(zip(probes, taken, strict=True)))
+    borne = speed.bearable_rate(rest, 1 - spare / max(rest, spare), dict(zip(probes, taken, strict=True)))
     print(
         f"of {rest:.2f} processors idle at rest {fewer:g} requests a second take {taken[0]:.2f} "
         f"and {most:g} {taken[1]:.2f}: {borne:.0f} are borne"
