@@ -13,7 +13,7 @@ OLD, NEW = 17, 18
 VARIABLE = "topology_postgres_version"
 # Its PostgreSQL also needs its C library, which stays on the hosts. The packages of PostgreSQL's own source do not.
 SUITE = "forky"
-C_LIBRARY = ["libc6", "libc-bin", "libc-l10n", "locales", "locales-all"]
+C_LIBRARY = ["libc6", "libc6-dev", "libc-bin", "libc-dev-bin", "libc-l10n", "locales", "locales-all"]
 PACKAGES = ["postgresql-18", "postgresql-client-18", "libpq5", *C_LIBRARY]
 MIRROR = "apt-get indextargets --format '$(REPO_URI)' 'Codename: trixie' | head -n 1"
 
