@@ -19,6 +19,8 @@ description:
     lists looks up to date, and after a mirror has replaced a version that is in yesterday's lists.
   - It waits for apt's lock. Upgrades at the first boot of a cloud image hold that lock for minutes.
   - Installed packages stay at their version.
+  - It fails if apt would remove a package to solve a conflict, which would stop that component on all hosts at once.
+    Only chrony and syslog-ng replace what the server came with.
   - Debian's own upgrades (unattended-upgrades) would restart a component on several hosts at once. So every
     package is excluded from them, except those that only Debian itself runs.
 options:
@@ -33,6 +35,8 @@ DAY_SECONDS = 86400
 LOCK_SECONDS = 900
 UNKNOWN = "No package matching"
 LOCKED = re.compile("Could not get lock|Unable to acquire|Failed to lock")
+REPLACING = {"chrony", "syslog-ng-core"}
+REMOVED = re.compile(r"will be REMOVED:((?:\n .*)+)")
 STATUS = "${db:Status-Status} ${Package}\n"
 # No part of the platform restarts with these.
 DEBIAN = re.compile(
@@ -63,6 +67,7 @@ class ActionModule(ActionBase):
         arguments = {
             "name": names,
             "install_recommends": False,
+            "fail_on_autoremove": REPLACING.isdisjoint(names),
             "update_cache": True,
             "cache_valid_time": DAY_SECONDS,
             "lock_timeout": LOCK_SECONDS,
@@ -76,6 +81,11 @@ class ActionModule(ActionBase):
             arguments["cache_valid_time"] = 0
             answer = self._execute_module("ansible.builtin.apt", arguments, task_vars=task_vars)
         result.update(answer)
+        if arguments["fail_on_autoremove"] and (removed := REMOVED.search(answer.get("stdout", ""))):
+            result["msg"] = (
+                f"To install {', '.join(names)}, apt would remove {', '.join(removed[1].split())}. Remove those if "
+                "nothing needs them. If base_apt_sources has a newer library, add what must match it to `packages`."
+            )
         return result
 
     def _exclude(self, names: list[str], present: list[str]) -> bool:

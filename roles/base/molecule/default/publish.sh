@@ -1,6 +1,6 @@
 #!/bin/sh
-# Publishes a version of two packages in a package source of this host alone: verify-part, as a role installs one, and
-# verify-library.
+# Publishes a version of three packages in a package source of this host alone: verify-part, as a role installs one,
+# verify-library, and verify-rival, which conflicts with the first.
 set -eu
 
 version=$1
@@ -9,10 +9,11 @@ mkdir -p "$source"
 cd "$source"
 rm -f ./*.deb
 : >Packages
-for name in verify-part verify-library; do
+for name in verify-part verify-library verify-rival; do
     mkdir -p "/tmp/$name/DEBIAN"
     printf 'Package: %s\nVersion: %s\nArchitecture: all\nMaintainer: nobody <nobody@localhost>\nDescription: test\n' \
         "$name" "$version" >"/tmp/$name/DEBIAN/control"
+    [ "$name" != verify-rival ] || echo "Conflicts: verify-part" >>"/tmp/$name/DEBIAN/control"
     dpkg-deb --build --root-owner-group "/tmp/$name" "$name.deb" >/dev/null
     {
         cat "/tmp/$name/DEBIAN/control"

@@ -104,7 +104,7 @@
   become: true
   gather_facts: false
   tasks:
-    - name: Publish two packages
+    - name: Publish three packages
       ansible.builtin.script: publish.sh 1
       changed_when: true
 
@@ -112,12 +112,18 @@
       freehold.platform.packages:
         names: [verify-part]
 
-    - name: Install the other one, with Debian's programs for automatic upgrades and restarts
+    - name: Check that another package does not push it out
+      freehold.platform.packages:
+        names: [verify-rival]
+      register: base_rival
+      failed_when: "'apt would remove verify-part.' not in base_rival.msg | default('')"
+
+    - name: Install the library, with Debian's programs for automatic upgrades and restarts
       ansible.builtin.apt:
         name: [verify-library, unattended-upgrades, needrestart]
         install_recommends: false
 
-    - name: Publish a newer version of both
+    - name: Publish a newer version of each
       ansible.builtin.script: publish.sh 2
       changed_when: true
 
@@ -203,8 +209,8 @@
           - /run/systemd/system/verify-part.service
           - /run/systemd/system/rsyslog.service
 
-    - name: Remove the test's package from the list of excluded packages
+    - name: Remove the test's packages from the list of excluded packages
       ansible.builtin.lineinfile:
         path: /etc/apt/apt.conf.d/52freehold-packages
-        regexp: verify-part
+        regexp: verify-
         state: absent
