@@ -67,7 +67,7 @@ def main() -> int:
         segments: dict[Path, BinaryIO] = {
             path: files.enter_context(path.open("rb")) for path in (data / "pg_wal").glob(SEGMENT)
         }
-        command = [programs / "pg_rewind", *sys.argv[1:]]
+        command = [str(programs / "pg_rewind"), *sys.argv[1:]]
         done = subprocess.run(command, stderr=subprocess.PIPE, env={**os.environ, "LC_ALL": "C"}, check=False)
         if done.returncode == 0:
             restore(data, segments, done.stderr.decode(errors="replace"))
