@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -I
-"""Run pg_rewind, and keep the WAL that the previous primary needs to start afterwards. Patroni calls this as pg_rewind.
+"""Run pg_rewind, and provide the WAL that the previous primary needs to start. Patroni calls this as pg_rewind.
 
 A rewound server replays WAL from the beginning of its last checkpoint before the failover. pg_rewind keeps WAL only
 from the end of that checkpoint, which can be many minutes later. The new primary has deleted the rest by then, so the
@@ -46,8 +46,8 @@ def restore(data: Path, segments: dict[Path, BinaryIO], output: str) -> None:
 def write_a_record(programs: Path, source: str) -> None:
     """Have the new primary write to its WAL.
 
-    The rewound server accepts connections once it has replayed up to where the primary's next record will begin. In a
-    new segment or page, that is behind the last record. On an idle database it would wait until somebody writes.
+    The rewound server must replay up to where the primary's next record will begin. On a new page, that is after the
+    page's header, which no record has reached yet. On an idle database it would wait until somebody writes.
     """
     # This waits for no standby. If it fails, the rewind is still good, and psql's message is in Patroni's log.
     record = "SELECT FROM pg_logical_emit_message(false, 'rewind', '', flush => true)"
