@@ -2,8 +2,11 @@
 
 import socket
 from collections.abc import Mapping
+from ipaddress import IPv4Network
 from typing import Any
 from urllib.parse import urlsplit
+
+from freehold.connect.server_network import is_private
 
 VARIABLES = ("topology_url", "topology_vip", "topology_bgp_address", "address", "ansible_host", "fleet_provider")
 
@@ -19,13 +22,19 @@ def doubt(edge: Mapping[str, Mapping[str, Any]]) -> str:
     if not found:
         return f"This machine finds no IPv4 address for {name}."
     shared = [address for address in (first["topology_vip"], first["topology_bgp_address"]) if address]
-    reached = [str(host["ansible_host"] or host["address"]) for host in edge.values()]
+    reached = [_ipv4_name(host) for host in edge.values()]
     own = {*shared, *(host["address"] for host in edge.values()), *(one for at in reached for one in _addresses(at))}
     # On AWS, users connect to an Elastic IP, which is not in the inventory.
-    # The same holds for the public IPv4 address of a server that this machine reaches over IPv6.
-    if found <= own or first["fleet_provider"] == "aws" or (not shared and ":" in "".join(reached)):
+    if found <= own or first["fleet_provider"] == "aws" or not all(shared or reached):
         return ""
     return f"{name} leads to {', '.join(sorted(found - own))}, but the edge is at {', '.join(shared or reached)}."
+
+
+def _ipv4_name(host: Mapping[str, Any]) -> str:
+    """Return how users reach a host over IPv4, or nothing if the inventory has only IPv6 and a private address."""
+    if ":" not in (name := str(host["ansible_host"] or host["address"])):
+        return name
+    return "" if is_private(IPv4Network(host["address"])) else str(host["address"])
 
 
 def _addresses(name: str) -> set[str]:
