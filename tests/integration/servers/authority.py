@@ -1,4 +1,4 @@
-"""Pebble as a public certificate authority, on a host of the lab. Its name server knows one name, and asks nobody."""
+"""Pebble as a public certificate authority, on a host of the lab, and the name servers of one name."""
 
 import json
 import shlex
@@ -25,6 +25,8 @@ START = """
     openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -noenc -keyout api.key -out api.crt \\
         -subj /CN=authority -addext subjectAltName=IP:{address}
     echo {config} > pebble.json
+    # The authority's name server asks nobody. That of the servers also finds their package sources.
+    systemd-run --unit=resolver dnsmasq --keep-in-foreground --no-hosts --local=/{name}/ {records}
     systemd-run --unit=names dnsmasq --keep-in-foreground --port=8053 --no-resolv --no-hosts --local=/{name}/ {records}
     systemd-run --unit=authority --setenv=PEBBLE_VA_NOSLEEP=1 pebble -config /srv/pebble.json -dnsserver 127.0.0.1:8053
 """

@@ -19,10 +19,9 @@ from tests.support import watch
 
 NAME = "shop.example.com"
 SYSTEM_AUTHORITIES = Path("/etc/ssl/certs/ca-certificates.crt")
-# What a server of a provider has without any help: it resolves public names, and trusts public authorities.
-JOIN_INTERNET = """
+# A server of a provider trusts public authorities without any help.
+TRUST = """
     set -e
-    printf %s {records} | tee -a /etc/hosts /etc/cloud/templates/hosts.debian.tmpl
     printf %s {root} > /usr/local/share/ca-certificates/root.crt
     printf %s {api} > /usr/local/share/ca-certificates/api.crt
     update-ca-certificates
@@ -70,7 +69,7 @@ def check_renewal(lab: Lab, addresses: list[str], authority: Authority) -> None:
 
 
 def check_strangers(provider: Provider, servers: list[HostSpec], ipv6: list[str]) -> None:
-    """Show that other customers in the same network reach only SSH and the edge."""
+    """Show that other customers in the same network reach only SSH, the site, and the pages of operators."""
     provider.lab.up(stranger := HostSpec("stranger", f"{provider.public}.99", image="base"))
     provider.add_ipv6([stranger])
     for server, address in zip(servers * 2, [*(one.address for one in servers), *ipv6], strict=True):
@@ -79,7 +78,7 @@ def check_strangers(provider: Provider, servers: list[HostSpec], ipv6: list[str]
         assert {"2379", "5432"} <= ports
         attempt = f"timeout 5 bash -c ': </dev/tcp/{address}/'$port 2>/dev/null && echo $port"
         reached = provider.lab.ssh(stranger.address, f"for port in {' '.join(ports)}; do {attempt} & done; wait")
-        assert set(reached.split()) == {"22", "80", "443"}
+        assert set(reached.split()) == {"22", "80", "443", "7443"}
 
 
 @pytest.mark.slow("ten minutes", "servers-dns")
@@ -89,8 +88,8 @@ def test_each_server_takes_orders_with_a_public_certificate(
 ) -> None:
     lab, addresses = provider.lab, [server.address for server in servers]
     authority = Authority(lab, NAME, addresses)
-    known = {"records": records(addresses), "root": f"{authority.root}\n", "api": f"{authority.api_certificate}\n"}
-    script = JOIN_INTERNET.format_map({key: shlex.quote(text) for key, text in known.items()})
+    known = {"root": f"{authority.root}\n", "api": f"{authority.api_certificate}\n"}
+    script = TRUST.format_map({key: shlex.quote(text) for key, text in known.items()})
     for address in addresses:
         lab.ssh(address, f"sudo sh -c {shlex.quote(script)}")
 
@@ -114,6 +113,8 @@ def test_each_server_takes_orders_with_a_public_certificate(
     assert f"{NAME} leads to {authority.address}, but the edge is at {', '.join(addresses)}." in refusal
 
     names.write_text(records(addresses))
+    for address in addresses:
+        lab.ssh(address, f"echo nameserver {authority.address} | sudo tee /etc/resolv.conf")
     order = order_command(controller.run(install))
     assert "--cacert" not in order
     watch.wait_for(controller.problems)
