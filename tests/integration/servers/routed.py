@@ -7,7 +7,7 @@ from contextlib import ExitStack, contextmanager
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from freehold.lab import machine
+from freehold.lab import cgroups, machine
 from freehold.lab.hosts import HostSpec
 from tests.integration.servers.provider import Profile, Provider
 from tests.support import hetzner, namespaces
@@ -62,11 +62,12 @@ def gateway(provider: Provider) -> Iterator[None]:
         link = f"link add {port} mtu {MTU} up master {provider.bridge()} type veth peer name eth0 netns {name}"
         machine.run("ip", *link.split())
         made.run("gateway", ROUTER.format(mtu=MTU, address=f"{provider.private}.{GATEWAY}"))
-        # A router has a CPU of its own. The namespace of processes ends all parts of the wire together.
-        alone = ("nice", "-n", "-20", "unshare", "--pid", "--kill-child")
+        # The namespace of processes ends all parts of the wire together.
+        alone = ("unshare", "--pid", "--kill-child")
         # `ip netns exec` would keep a copy of all mounts, and so the disk of a server without power.
         command = ["nsenter", f"--net=/run/netns/{name}", *alone, "sh", "-ec", WIRE]
-        with subprocess.Popen(command, stdin=subprocess.PIPE, cwd=folder) as wire:
+        # A router has a CPU of its own.
+        with subprocess.Popen(command, stdin=subprocess.PIPE, cwd=folder, preexec_fn=cgroups.go_first) as wire:  # noqa: PLW1509
             try:
                 yield
             finally:
