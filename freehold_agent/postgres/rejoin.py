@@ -8,7 +8,7 @@ their timelines have diverged. This program tells Patroni to make one, but only 
 
 On the primary: a replication slot that reached that limit keeps no more WAL, even when its standby is back. This
 program drops the slot, and Patroni creates a new one within seconds. Patroni 4.1.4 and later drop such slots
-themselves.
+themselves. It also hands out the segments that a promotion has renamed: see `offer_partial_segments`.
 
 The settings come from the environment of the systemd unit.
 """
@@ -25,10 +25,12 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
+from .. import files
 from ..processes import run, succeeds
 from .patroni import Patroni
 
-REFUSAL = "could not receive data from WAL stream: .*requested WAL segment [0-9A-F]{24} has already been removed"
+REFUSAL = "requested WAL segment [0-9A-F]{24} has already been removed"
+REFUSED = f"could not receive data from WAL stream: .*{REFUSAL}"
 # PostgreSQL retries every half second, and Patroni needs two seconds to point it to another primary.
 LOOK_SECONDS = 6
 # If copying takes so long that the WAL since its start is gone at the end, copies would start again and again.
@@ -59,12 +61,27 @@ def query(*statements: str) -> str:
     for statement in statements:
         command += ["--command", statement]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
-    return done.stdout.strip().rpartition("\n")[2] if done.returncode == 0 else ""
+    return done.stdout.splitlines()[-1] if done.returncode == 0 else ""
 
 
-def is_refused(seconds: int) -> bool:
-    """Return whether the primary refused to send WAL within the last seconds because it no longer has it."""
-    return succeeds("journalctl", "--quiet", "--unit=patroni", f"--since=-{seconds}s", "--lines=1", f"--grep={REFUSAL}")
+def is_logged(pattern: str, seconds: int) -> bool:
+    """Return whether the local PostgreSQL has logged such a line within the last seconds."""
+    return succeeds("journalctl", "--quiet", "--unit=patroni", f"--since=-{seconds}s", "--lines=1", f"--grep={pattern}")
+
+
+def offer_partial_segments(wal: Path) -> None:
+    """Give the last segments of earlier timelines their plain names too, if a standby misses WAL.
+
+    A standby gets the end of a timeline from the next timeline's file. If that timeline ended in the same segment, a
+    server that archives has renamed the file to `.partial`, and says that it is removed.
+    """
+    hidden = [one for one in wal.glob("*.partial") if not one.with_suffix("").exists()]
+    if hidden and is_logged(REFUSAL, 60):
+        for partial in hidden:
+            # The archive must not get it as a whole segment. It is a copy, because PostgreSQL reuses old files.
+            files.write(wal / "archive_status" / f"{partial.stem}.done", "", 0o600)
+            files.replace(partial.with_suffix(""), partial.read_bytes(), 0o600, via=wal / "offered")
+        say(5, f"offered the standbys {', '.join(sorted(one.name for one in hidden))}")
 
 
 def position(status: dict[str, Any], control_data: str) -> tuple[int, int]:
@@ -137,7 +154,7 @@ def rejoin() -> None:
     cluster, stamp = Cluster(), Path(os.environ["STAMP_FILE"])
     primary = cluster.primary()
     time.sleep(LOOK_SECONDS)
-    if not primary or cluster.primary().get("name") != primary["name"] or not is_refused(LOOK_SECONDS - 2):
+    if not primary or cluster.primary().get("name") != primary["name"] or not is_logged(REFUSED, LOOK_SECONDS - 2):
         return
     obstacle = cluster.obstacle(primary)
     if not obstacle and stamp.exists() and time.time() - stamp.stat().st_mtime < PAUSE_SECONDS:
@@ -158,7 +175,8 @@ def main() -> int:
     if role == "primary":
         if dropped := query(DISCONNECT, DROP):
             say(5, f"dropped replication slots that no longer kept WAL: {dropped}")
-    elif role != "streaming" and is_refused(60):
+        offer_partial_segments(Path(os.environ["PGDATA"], "pg_wal"))
+    elif role != "streaming" and is_logged(REFUSED, 60):
         rejoin()
     return 0
 
