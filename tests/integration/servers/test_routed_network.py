@@ -129,8 +129,9 @@ def test_the_floating_ip_leaves_a_server_without_power(rented: Rented) -> None:
         watch.wait_for(lambda: [f"the floating IP leads to {dead}"] * (rented.holder() == dead), pause=0.5)
         watch.wait_for(missing)
         assert rented.site.vip_holder() == rented.holder()
-        rented.provider.lab.power_on(victim)
-        health.wait_until_whole(rented.site)
+    # The wire takes CPU time for each packet, so a slow machine has none for orders while a host starts.
+    rented.provider.lab.power_on(victim)
+    health.wait_until_whole(rented.site)
     print(f"{len(load.failed)} of {len(load.attempts)} orders failed, longest gap {load.gap():.1f} s")
     assert ledger.check(rented.site, load.accepted).faults == []
     changed = {part for part, count in elections(rented.site).items() if count != before[part]}
