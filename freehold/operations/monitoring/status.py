@@ -320,15 +320,9 @@ def _add_idle_stores(status: Status, answers: Answers) -> None:
 
 
 def _add_leaders(status: Status, answers: Answers) -> None:
-    """Add who leads each cluster, and each that has no leader or several."""
-    status.leaders["postgresql"] = sorted(
-        {
-            str(member["name"])
-            for cluster in _each(answers, "patroni")
-            for member in cluster["members"]
-            if member["role"] == "leader"
-        }
-    )
+    """Add who leads each cluster, each that has no leader or several, and standbys that do not follow."""
+    members = [member for cluster in _each(answers, "patroni") for member in cluster["members"]]
+    status.leaders["postgresql"] = sorted({str(one["name"]) for one in members if one["role"] == "leader"})
     status.leaders["etcd"] = sorted(
         host
         for host, answer in answers.items()
@@ -337,6 +331,8 @@ def _add_leaders(status: Status, answers: Answers) -> None:
         if entry["Status"].get("leader") == entry["Status"]["header"]["member_id"]
     )
     status.problems += _unless_one("PostgreSQL primary", status.leaders["postgresql"])
+    if behind := sorted({one["name"] for one in members if one["role"] != "leader" and one["state"] != "streaming"}):
+        status.problems.append(f"PostgreSQL: these standbys follow no primary: {', '.join(behind)}")
     status.problems += _unless_one("etcd leader", status.leaders["etcd"])
     names = {host.address: name for name, host in status.hosts.items()}
     for cluster in ("sessions", "cache"):

@@ -227,6 +227,11 @@ def test_status_names_the_leaders() -> None:
         ("ops1", ANSWERS["ops1"] | {"alerts": []}, "Prometheus: its rules are not evaluated"),
         (
             "data1",
+            ANSWERS["data1"] | {"patroni": {"members": [{"name": "data2", "role": "replica", "state": "running"}]}},
+            "PostgreSQL: these standbys follow no primary: data2",
+        ),
+        (
+            "data1",
             ANSWERS["data1"] | {"rabbitmq": [{"queue": "orders", "leader": "rabbit@data1", "members": 3, "online": 2}]},
             "RabbitMQ: these queues lack a copy: orders",
         ),
